@@ -264,8 +264,7 @@ public final class TableStatistics {
      */
     void opened(CatalogMirror first) {
         if (isKeptUpToDate && !outdated(first).isEmpty()) {
-            job.request(0);
-            job.awaitRun(MAX_FIRST_WAIT_NS);
+            job.runAndWait(MAX_FIRST_WAIT_NS);
         }
     }
 

@@ -129,8 +129,9 @@ public final class BackgroundJob implements AutoCloseable {
         }
     }
 
-    /** Waits until the next run has ended, but not longer than {@code maxNs}. */
-    public synchronized void awaitRun(long maxNs) {
+    /** Requests a run and waits until the next one has ended, but not longer than {@code maxNs}. */
+    public synchronized void runAndWait(long maxNs) {
+        request(0);
         long before = runs;
         long deadlineNs = System.nanoTime() + maxNs;
         boolean isInTime = true;

@@ -20,8 +20,7 @@ class BackgroundJobTest {
     @Test
     void threadEndsAfterRequestedRun() throws InterruptedException {
         try (BackgroundJob job = new BackgroundJob("test", () -> run(BackgroundJob.NEVER))) {
-            job.request(0);
-            job.awaitRun(LONG_NS);
+            job.runAndWait(LONG_NS);
             assertEquals(1, runs.get());
             thread.get().join();
         }
@@ -36,8 +35,7 @@ class BackgroundJobTest {
     @Test
     void closeEndsThreadThatWaitsForNextRun() throws InterruptedException {
         BackgroundJob job = new BackgroundJob("test", () -> run(LONG_NS));
-        job.request(0);
-        job.awaitRun(LONG_NS);
+        job.runAndWait(LONG_NS);
         assertTrue(thread.get().isAlive());
         job.close();
         thread.get().join();
