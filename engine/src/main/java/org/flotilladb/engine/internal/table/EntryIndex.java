@@ -294,7 +294,9 @@ public final class EntryIndex extends Index implements InsertChecks.Unique {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);
         KeyCursor cursor = transaction.scan(start, end, reverse, limit, mark);
-        return new Entries(session, cursor, mark, limit > 0 ? limit : FIRST_BATCH);
+        Entries found = new Entries(session, cursor, mark, limit > 0 ? limit : FIRST_BATCH);
+        regionTable.state(session).joinReads.opened(found);
+        return found;
     }
 
     @Override
@@ -376,7 +378,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique {
     }
 
     /** A cursor over entries. Reads their rows in batches, each larger than the one before. */
-    private final class Entries implements Cursor {
+    private final class Entries implements Cursor, JoinReadAhead.OuterRows {
         private final SessionLocal session;
         private final KeyCursor entries;
         private final long mark;
@@ -443,6 +445,22 @@ public final class EntryIndex extends Index implements InsertChecks.Unique {
         @Override
         public boolean previous() {
             throw DbException.getUnsupportedException("previous");
+        }
+
+        @Override
+        public Index index() {
+            return EntryIndex.this;
+        }
+
+        @Override
+        public Row row() {
+            return get();
+        }
+
+        @Override
+        public List<Row> ahead(int count) {
+            int from = Math.min(at + 1, batch.size());
+            return batch.subList(from, Math.min(from + count, batch.size()));
         }
     }
 }

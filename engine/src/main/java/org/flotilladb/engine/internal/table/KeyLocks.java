@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -10,6 +11,7 @@ import org.h2.engine.SessionLocal;
  */
 public final class KeyLocks {
     private final SessionState state;
+    private final List<KeySpaceTable> tables = new ArrayList<>();
     private int rowWaitMs = -1;
     /**
      * Whether the statement has locked a row that is newer than its reads. The index entries of this row may be newer,
@@ -83,5 +85,16 @@ public final class KeyLocks {
         if (newerRowFound) {
             tx.lock(key);
         }
+    }
+
+    /** Returns the tables whose locks are released at the end of the transaction. */
+    List<KeySpaceTable> tables() {
+        return tables;
+    }
+
+    void releaseTables(SessionLocal session) {
+        List<KeySpaceTable> released = new ArrayList<>(tables);
+        tables.clear();
+        released.forEach(table -> table.release(session));
     }
 }

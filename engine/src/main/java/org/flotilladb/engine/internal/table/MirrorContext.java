@@ -219,7 +219,7 @@ public abstract class MirrorContext {
         if (state != null) {
             // H2 drops the temporary tables of a session after the end of its last transaction.
             state.abandon();
-            state.releaseTables(session);
+            state.locks().releaseTables(session);
             unusedMarks.add(state.marks());
         }
     }
@@ -228,7 +228,7 @@ public abstract class MirrorContext {
     public void abandonSessions() {
         states.forEach((session, state) -> {
             state.abandon();
-            state.releaseTables(session);
+            state.locks().releaseTables(session);
         });
         states.clear();
     }

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.table;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.ArrayDeque;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
@@ -202,10 +203,11 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);
         if (from != null && from.equals(to)) {
-            byte[] key = regionTable.rowKey(from);
             byte[] value = mark < 0
-                    ? regionTable.state(session).checks().get(transaction, key)
-                    : transaction.getAll(List.of(key), mark).get(0);
+                    ? regionTable.state(session).joinReads.get(session, regionTable, this, transaction, from)
+                    : transaction
+                            .getAll(List.of(regionTable.rowKey(from)), mark)
+                            .get(0);
             return new OneRow(value == null ? null : regionTable.decode(session, from, value));
         }
         if (from != null && to != null && from > to) {
@@ -215,7 +217,9 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         byte[] end = to == null || to == Long.MAX_VALUE
                 ? KeyBytes.after(regionTable.rowsPrefix())
                 : regionTable.rowKey(to + 1);
-        return new Rows(session, transaction.scan(start, end, reverse, limit, mark));
+        Rows rows = new Rows(session, transaction.scan(start, end, reverse, limit, mark));
+        regionTable.state(session).joinReads.opened(rows);
+        return rows;
     }
 
     /** Throws if the row does not exist. H2 runs a statement again after this error, without undoing it. */
@@ -344,12 +348,18 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
     }
 
     /** A cursor over a range of rows. Decodes a row when H2 asks for it. */
-    private final class Rows implements Cursor {
+    private final class Rows implements Cursor, JoinReadAhead.OuterRows {
+        private static final int MAX_BYTES_AHEAD = 1 << 20;
+
         private final SessionLocal session;
         private final KeyCursor cursor;
         private Row current;
         private boolean valid;
         private int seen;
+        /** Rows that were read before H2 has asked for them. */
+        private final ArrayDeque<Row> ahead = new ArrayDeque<>();
+
+        private boolean ended;
 
         Rows(SessionLocal session, KeyCursor cursor) {
             this.session = session;
@@ -359,9 +369,13 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         @Override
         public Row get() {
             if (current == null && valid) {
-                current = regionTable.decode(session, regionTable.rowNumber(cursor.key()), cursor.value());
+                current = decode();
             }
             return current;
+        }
+
+        private Row decode() {
+            return regionTable.decode(session, regionTable.rowNumber(cursor.key()), cursor.value());
         }
 
         @Override
@@ -371,21 +385,48 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
 
         @Override
         public boolean next() {
-            current = null;
+            current = ahead.poll();
+            valid = current != null || advance();
+            return valid;
+        }
+
+        private boolean advance() {
             if ((++seen & 255) == 0) {
                 session.checkCanceled();
             }
             try {
-                valid = cursor.next();
+                ended = ended || !cursor.next();
             } catch (KeySpaceException e) {
                 throw SqlErrorConverter.convert(e);
             }
-            return valid;
+            return !ended;
         }
 
         @Override
         public boolean previous() {
             throw DbException.getUnsupportedException("previous");
+        }
+
+        @Override
+        public Index index() {
+            return RowIndex.this;
+        }
+
+        @Override
+        public Row row() {
+            return get();
+        }
+
+        @Override
+        public List<Row> ahead(int count) {
+            // The cursor is about to move, and the current row may not have been decoded yet.
+            get();
+            long bytes = 0;
+            while (ahead.size() < count && bytes < MAX_BYTES_AHEAD && advance()) {
+                bytes += cursor.value().length;
+                ahead.add(decode());
+            }
+            return List.copyOf(ahead);
         }
     }
 }

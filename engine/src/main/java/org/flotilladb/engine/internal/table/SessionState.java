@@ -1,7 +1,5 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.ArrayList;
-import java.util.List;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
@@ -80,17 +78,19 @@ public final class SessionState {
     private final TakenSequenceValues given;
     private final WrittenTables written = new WrittenTables();
     private final TableNumbers tableNumbers;
-    private final List<KeySpaceTable> lockedTables = new ArrayList<>();
+
     private final NewestReadState newest;
     private final StatementPass pass;
     /** How old the rows may be that queries of the session read. */
     private Staleness staleness = new Staleness();
 
     private final SubqueryResults subqueries = new SubqueryResults();
+    final JoinReadAhead joinReads;
 
     SessionState(MirrorContext mirror, SavepointPositions marks) {
         this.mirror = mirror;
         this.marks = marks;
+        this.joinReads = new JoinReadAhead(!mirror.keySpace().isOfThisProcess());
         this.schema = new SchemaCheck(mirror.catalogVersion());
         this.given = new TakenSequenceValues(mirror);
         this.pass = new StatementPass(mirror.catalogVersion());
@@ -141,6 +141,7 @@ public final class SessionState {
 
     /** Ends a statement that could read the newest versions. Returns whether it has read them. */
     public boolean endNewest() {
+        joinReads.clear();
         return newest.end(transaction);
     }
 
@@ -262,6 +263,7 @@ public final class SessionState {
         if (newStatement || (command != lastCommand && command != null)) {
             boolean begins = newStatement;
             subqueries.readingBegins();
+            joinReads.clear();
             newStatement = false;
             written.clear();
             rowCounts.separate();
@@ -474,11 +476,6 @@ public final class SessionState {
         return commits;
     }
 
-    /** Returns the tables whose locks are released at the end of the transaction. */
-    List<KeySpaceTable> lockedTables() {
-        return lockedTables;
-    }
-
     /** Called when H2 commits or rolls back the transaction of the session. */
     public void transactionEnds(SessionLocal session) {
         KeyTransaction ending = transaction;
@@ -508,6 +505,7 @@ public final class SessionState {
      * Called after each statement. Ends the transaction of a DDL statement if H2 has committed its last change before.
      */
     public void statementEnds(SessionLocal session, boolean succeeded) {
+        joinReads.clear();
         KeyTransaction ending = transaction;
         if (ending != null && definition == null && ending.mark() > 0) {
             // H2 may have rolled back the statement, or everything after a savepoint. Other transactions may now insert
@@ -564,14 +562,8 @@ public final class SessionState {
                 mirror.retire();
             }
             tableNumbers.transactionEnds(committed);
-            releaseTables(session);
+            locks.releaseTables(session);
         }
-    }
-
-    void releaseTables(SessionLocal session) {
-        List<KeySpaceTable> tables = new ArrayList<>(lockedTables);
-        lockedTables.clear();
-        tables.forEach(table -> table.release(session));
     }
 
     private void commitCatalog(KeyTransaction ending, SchemaChange ended) {

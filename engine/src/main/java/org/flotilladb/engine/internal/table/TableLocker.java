@@ -62,13 +62,13 @@ final class TableLocker {
         boolean yields = !exclusive && !state.hasWrites();
         boolean waits = !exclusive && (lock.heldExclusively() || (yields && lock.isClaimed()));
         if (lock.acquire(session, exclusive, yields, table, exclusive ? state.mayStepAside() : null)) {
-            state.lockedTables().add(table);
+            state.locks().tables().add(table);
             try {
                 // The lock is released at the end of the transaction, so there must be one.
                 table.transaction(session);
             } finally {
                 if (!state.inTransaction()) {
-                    state.releaseTables(session);
+                    state.locks().releaseTables(session);
                 }
             }
             if (exclusive) {
