@@ -62,7 +62,9 @@
     <module.name>org.flotilladb</module.name>
     <sources.jar>false</sources.jar>
 
-    <test.argLine>-Xmx1500m -XX:+UseParallelGC -XX:TieredStopAtLevel=4</test.argLine>
+    <!-- Most tests end before the optimizing compiler (level 4) pays off. Simulations and measurements use it. -->
+    <test.compilerLevel>1</test.compilerLevel>
+    <test.argLine>-Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <test.excludedGroups>slow,container,history,figures,bugs</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>false</spotless.check.skip>

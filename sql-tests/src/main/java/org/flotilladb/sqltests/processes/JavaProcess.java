@@ -5,6 +5,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A child JVM with the class path of this JVM. All running children are killed when this JVM ends. Safe for use by many
@@ -22,7 +24,12 @@ import java.util.function.Predicate;
 public final class JavaProcess implements AutoCloseable {
 
     /** The default options of a JVM. */
-    public static final List<String> USUAL_OPTIONS = List.of("-Xmx512m");
+    public static final List<String> USUAL_OPTIONS = Stream.concat(
+                    Stream.of("-Xmx512m", "-XX:+UseSerialGC"),
+                    // The compilers of several new processes would otherwise take most of the time of a short test.
+                    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                            .filter(option -> option.startsWith("-XX:TieredStopAtLevel=")))
+            .toList();
 
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
     private static final int KEPT_LINES = 10_000;
