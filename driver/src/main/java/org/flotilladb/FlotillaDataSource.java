@@ -150,6 +150,11 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("REPLACE_LOST", Boolean.toString(replaced));
     }
 
+    /** Sets whether the node of a {@code node:} URL only votes and stores no rows. */
+    public void setWitness(boolean witness) {
+        set("WITNESS", Boolean.toString(witness));
+    }
+
     private void set(String key, String value) {
         if (value == null) {
             settings.remove(key);

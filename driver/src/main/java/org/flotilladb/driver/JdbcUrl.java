@@ -164,7 +164,8 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                 number(UrlSetting.NETWORK_THREADS),
                 text(UrlSetting.CERTS).isEmpty() ? null : Path.of(text(UrlSetting.CERTS)),
                 flag(UrlSetting.INSECURE),
-                flag(UrlSetting.REPLACE_LOST));
+                flag(UrlSetting.REPLACE_LOST),
+                flag(UrlSetting.WITNESS));
     }
 
     private List<String> list(UrlSetting setting) {

@@ -20,6 +20,7 @@ import java.util.List;
  * @param certificates the directory with the certificates of the node; null: no encryption and no login
  * @param insecure whether the node may listen on any address without certificates
  * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
+ * @param witness whether the node only votes and stores no rows
  */
 public record NodeConfig(
         Path directory,
@@ -34,4 +35,5 @@ public record NodeConfig(
         long networkThreads,
         Path certificates,
         boolean insecure,
-        boolean replaceLost) {}
+        boolean replaceLost,
+        boolean witness) {}

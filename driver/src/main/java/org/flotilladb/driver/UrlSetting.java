@@ -79,6 +79,11 @@ enum UrlSetting {
             "FALSE",
             "If the directory is empty but the cluster knows this node, the directory is lost: replace the node's Store."
                     + " Not for a disk that may be mounted later"),
+    WITNESS(
+            Scope.NODE,
+            Type.FLAG,
+            "FALSE",
+            "The node votes, but stores no rows. Two nodes with rows and a witness survive the loss of any one of the three"),
     LABEL(
             Scope.NODE,
             Type.TEXT,

@@ -111,6 +111,11 @@ public final class RegionKeySpace implements KeySpace {
     }
 
     @Override
+    public void audit(String database, String user, String sql, String sqlState) {
+        AuditReports.send(client.placement(), database, user, sql, sqlState);
+    }
+
+    @Override
     public void raiseCatalogEpoch() {
         BlockingCalls.await(client.placement().raiseCatalogEpoch());
     }

@@ -46,6 +46,13 @@ public interface KeySpace extends AutoCloseable {
     }
 
     /**
+     * Reports a DDL statement or a grant to the audit log of the cluster, if it has one. Never throws.
+     *
+     * @param sqlState of the error; empty if the statement has succeeded
+     */
+    default void audit(String database, String user, String sql, String sqlState) {}
+
+    /**
      * Raises the catalog epoch for every process. A DDL statement calls this before and after its commit. Durable on
      * return.
      */

@@ -36,6 +36,9 @@ public final class RaftGroup {
     /** Limits the entries in flight to a slow follower, because one round may send all of them in one message. */
     private static final long MAX_INFLIGHT_BYTES = 8L << 20;
 
+    /** The most entries that the target of a leader transfer may lack. During a transfer the group accepts no writes. */
+    private static final long MAX_TRANSFER_LAG = 1000;
+
     /** A membership change without effect. */
     public static final ConfChange NO_CHANGE = ConfChange.one(ConfChange.Kind.UPDATE, 0);
 
@@ -468,6 +471,29 @@ public final class RaftGroup {
 
     private boolean isInStep(PeerStatus peer, long maxLag) {
         return peer.state() == ReplicationProgress.State.REPLICATE && node.commitIndex() - peer.match() <= maxLag;
+    }
+
+    /**
+     * On a leader: transfers the leadership to the voter with the longest log, unless a transfer is running.
+     *
+     * @return false if no eligible voter responds and has caught up
+     */
+    public boolean transferToLongestLog(LongPredicate eligible, long nowNs) {
+        PeerStatus best = null;
+        for (PeerStatus peer : node.status().peers()) {
+            boolean fits = peer.id() != node.id()
+                    && !peer.learner()
+                    && peer.recentActive()
+                    && isInStep(peer, MAX_TRANSFER_LAG)
+                    && eligible.test(peer.id());
+            if (fits && (best == null || peer.match() > best.match())) {
+                best = peer;
+            }
+        }
+        if (best != null && node.status().transferTo() == 0) {
+            node.transferLeader(best.id(), nowNs);
+        }
+        return best != null;
     }
 
     /** On a leader: whether a peer may lack log entries. */

@@ -15,6 +15,7 @@ import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
+import org.flotilladb.proto.WitnessLabel;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -232,9 +233,11 @@ final class StoreRegistry {
     }
 
     StoreInfo info(long storeId) {
+        StoreRecord record = records.get(storeId);
         return StoreInfo.newBuilder()
                 .setId(storeId)
                 .setAddress(addressOf(storeId))
+                .setWitness(record != null && WitnessLabel.isIn(record.getLabelsList()))
                 .build();
     }
 

@@ -155,7 +155,7 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
             return null;
         }
         if (wire.getMergeRefused() != 0) {
-            regions.merges().witness(wire);
+            regions.merges().refusalConfirmed(wire);
             return null;
         }
         if (wire.hasNames()) {

@@ -3,8 +3,6 @@ package org.flotilladb.region.store;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongUnaryOperator;
@@ -42,6 +40,7 @@ import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
@@ -106,6 +105,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final LogTruncator truncator;
     private final StopState stop = new StopState();
 
+    private final ReadSample readSample = new ReadSample();
     private long ticks;
     /**
      * Reads the two databases. The loop starts with {@link #start}.
@@ -123,6 +123,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             KvStore data,
             Consumer<KnownCluster> identity,
             FailureListener failures) {
+        settings.role().claim(data);
         this.settings = settings;
         this.scheduler = scheduler;
         this.identity = identity;
@@ -132,8 +133,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         resources = new StoreResources(settings, clock, leases, logs, data, counters);
         known = ClusterRecord.read(data);
         long life = random.fork("life").nextLong();
-        cluster = new PlacementConnection(
-                settings, clock, transport, loop, data, syncTimes::isSlow, this::carryOut, life);
+        cluster = new PlacementConnection(settings, clock, transport, loop, data, this::carryOut, life);
         placement = new PlacementHost(
                 settings,
                 clock,
@@ -254,12 +254,15 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         placement.tick(now);
         regions.tick(now);
         watch.tick();
+        if (settings.role() == StoreRole.APPLICATION) {
+            readSample.tick();
+        }
         if (ticks % REGISTER_EVERY_TICKS == 0) {
             cluster.requestPlace(placement::clusterStartedWithout);
             cluster.register();
         }
         if (ticks % BEAT_EVERY_TICKS == 0) {
-            cluster.sendHeartbeat();
+            cluster.sendHeartbeat(syncTimes.isSlow(), readSample.take());
         }
         if (ticks % COMPACT_EVERY_TICKS == 0) {
             truncator.truncate();
@@ -277,8 +280,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         loop.submit(() -> health.unreadable(region.getId(), region.getEpoch().getRangeVersion(), why));
     }
 
-    // ---- messages and requests
-    // ---------------------------------------------------------------------------------------------
+    // ---- messages and requests -------------------------------------------------------------------------------------
 
     /**
      * Receives a message from another node.
@@ -312,21 +314,23 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         requests.place(request, answer);
     }
 
-    // ---- reads on the caller's thread
-    // ------------------------------------------------------------------------------------
+    // ---- reads on the caller's thread ------------------------------------------------------------------------------
 
     @Override
     public Read get(byte[] key, long readTs) {
+        readSample.record(key);
         return reader.get(key, readTs);
     }
 
     @Override
     public Page scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long readTs) {
+        readSample.record(start);
         return reader.scan(start, end, reverse, limit, maxBytes, readTs);
     }
 
     @Override
     public NewestRows newest(byte[] key, boolean steady) {
+        readSample.record(key);
         return stop.isRunning() ? newest.open(key, steady) : null;
     }
 
@@ -337,6 +341,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     @Override
     public NewestRows stale(byte[] key, long maxAgeNs, LongUnaryOperator floorNs) {
+        readSample.record(key);
         return stop.isRunning() ? newest.openStale(key, maxAgeNs, floorNs) : null;
     }
 
@@ -348,7 +353,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     /** Requests a replica lease, because a local read found none. */
     private void wantLease(RegionPeer peer) {
         boolean allowed = cluster.clusterVersion() >= ClusterVersion.REPLICA_READS;
-        if (allowed && loop.queued() < settings.maxQueued()) {
+        if (allowed && !settings.isWitness() && loop.queued() < settings.maxQueued()) {
             loop.submit(() -> {
                 if (regions.get(peer.region().getId()) == peer && !peer.removed()) {
                     peer.reads.requestLease();
@@ -573,22 +578,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
      * databases.
      */
     public void closeAndWait() {
-        CountDownLatch done = new CountDownLatch(1);
         close();
-        loop.submit(done::countDown);
-        boolean interrupted = false;
-        boolean waited = false;
-        while (!waited) {
-            try {
-                done.await(10, TimeUnit.SECONDS);
-                waited = true;
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        loop.awaitIdle();
         loop.close();
     }
 }

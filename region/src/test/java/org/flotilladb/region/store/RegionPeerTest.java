@@ -334,6 +334,11 @@ class RegionPeerTest {
         }
 
         @Override
+        public boolean isWitness(long storeId) {
+            return false;
+        }
+
+        @Override
         public String addressOf(long storeId) {
             return "s" + storeId;
         }

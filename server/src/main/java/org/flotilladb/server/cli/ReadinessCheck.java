@@ -92,8 +92,15 @@ final class ReadinessCheck {
 
     private boolean isComplete(RegionLine region) {
         return region.leaderStoreId() != 0
-                && region.peers().size() >= wantedVoters()
-                && region.peers().stream().allMatch(peer -> peer.role().isEmpty() && isCaughtUp(region, peer));
+                && voters(region).size() >= wantedVoters()
+                && voters(region).stream().allMatch(peer -> peer.role().isEmpty() && isCaughtUp(region, peer));
+    }
+
+    /** Learners only serve reads, so a restart need not wait for them. */
+    private static List<PeerPlace> voters(RegionLine region) {
+        return region.peers().stream()
+                .filter(peer -> !peer.role().equals("learner"))
+                .toList();
     }
 
     private boolean isCaughtUp(RegionLine region, PeerPlace peer) {

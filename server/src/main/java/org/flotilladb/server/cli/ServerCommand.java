@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.node.NodeLabels;
@@ -77,6 +78,12 @@ final class ServerCommand implements Callable<Integer> {
     private boolean replaceLost;
 
     @Option(
+            names = "--witness",
+            description =
+                    "Vote, but store no rows. Two nodes with rows and a witness survive the loss of any one of the three.")
+    private boolean witness;
+
+    @Option(
             names = "--label",
             split = ",",
             paramLabel = "KEY=VALUE",
@@ -140,6 +147,7 @@ final class ServerCommand implements Callable<Integer> {
                 .withPeers(peers)
                 .withJoin(join)
                 .withLabels(labels)
+                .withRole(witness ? StoreRole.WITNESS : StoreRole.SERVER)
                 .withSecurity(security())
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))
                 .withLostLogAccepted(acceptLostLog)

@@ -16,6 +16,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.slf4j.Logger;
@@ -45,6 +46,7 @@ final class ApplicationNode implements EmbeddedNode {
                 .withPeers(config.peers())
                 .withJoin(config.join())
                 .withLostReplaced(config.replaceLost())
+                .withRole(config.witness() ? StoreRole.WITNESS : StoreRole.APPLICATION)
                 .withLabels(NodeLabels.parse(config.labels()))
                 .withJoinTimeoutMs(config.startTimeoutMs())
                 .withSecurity(NodeSecurity.of(
@@ -70,7 +72,9 @@ final class ApplicationNode implements EmbeddedNode {
 
     /** Replaces the options of the command by the settings of a URL. */
     static String inSettings(String message) {
-        return OPTION.matcher(message.replace("--label ", "LABEL=").replace("--replace-lost", "REPLACE_LOST=TRUE"))
+        return OPTION.matcher(message.replace("--label ", "LABEL=")
+                        .replace("--replace-lost", "REPLACE_LOST=TRUE")
+                        .replace("--witness", "WITNESS=TRUE"))
                 .replaceAll(option -> option.group(1).toUpperCase(java.util.Locale.ROOT));
     }
 

@@ -7,6 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
 
 /**
@@ -25,6 +26,7 @@ import org.flotilladb.server.node.access.NodeSecurity;
  * @param acceptLostLog whether the node continues although its log has lost acknowledged entries; only for a single
  *     node
  * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
+ * @param role what the Store of the node does for the cluster
  */
 public record NodeOptions(
         Path data,
@@ -37,7 +39,8 @@ public record NodeOptions(
         long joinTimeoutMs,
         NodeSecurity security,
         boolean acceptLostLog,
-        boolean replaceLost) {
+        boolean replaceLost,
+        StoreRole role) {
     private static final long JOIN_TIMEOUT_MS = 30_000;
 
     /**
@@ -56,7 +59,8 @@ public record NodeOptions(
                 JOIN_TIMEOUT_MS,
                 NodeSecurity.of(null, false, null),
                 false,
-                false);
+                false,
+                StoreRole.SERVER);
     }
 
     public NodeOptions withAdvertise(String address) {
@@ -100,6 +104,10 @@ public record NodeOptions(
         return with(copy -> copy.replaceLost = replaced);
     }
 
+    public NodeOptions withRole(StoreRole other) {
+        return with(copy -> copy.role = other);
+    }
+
     private NodeOptions with(Consumer<Copy> change) {
         Copy copy = new Copy(this);
         change.accept(copy);
@@ -119,6 +127,7 @@ public record NodeOptions(
         private NodeSecurity security;
         private boolean acceptLostLog;
         private boolean replaceLost;
+        private StoreRole role;
 
         Copy(NodeOptions options) {
             data = options.data;
@@ -132,6 +141,7 @@ public record NodeOptions(
             security = options.security;
             acceptLostLog = options.acceptLostLog;
             replaceLost = options.replaceLost;
+            role = options.role;
         }
 
         NodeOptions toOptions() {
@@ -146,7 +156,8 @@ public record NodeOptions(
                     joinTimeoutMs,
                     security,
                     acceptLostLog,
-                    replaceLost);
+                    replaceLost,
+                    role);
         }
     }
 }

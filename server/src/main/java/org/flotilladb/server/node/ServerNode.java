@@ -41,9 +41,11 @@ import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.StoreCounters;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.recovery.LogLossRecovery;
 import org.flotilladb.region.store.recovery.RegionCopy;
+import org.flotilladb.server.node.access.AuditLog;
 import org.flotilladb.server.node.access.ClientAuthenticator;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.ClusterJoin;
@@ -151,6 +153,10 @@ public final class ServerNode implements AutoCloseable {
             if (known != null) {
                 rejectCopy(known, options, notice);
             }
+            if (known == null && options.role() == StoreRole.WITNESS && given.size() < 3) {
+                throw new NodeStartException(
+                        "A witness needs two nodes with rows: list all three in --peers, or add it to a running cluster with --join.");
+            }
             List<String> sorted = List.copyOf(new TreeSet<>(given));
             listsAllNodes = given.size() > 1 && join.isEmpty();
             knowsCluster =
@@ -167,6 +173,7 @@ public final class ServerNode implements AutoCloseable {
                             .withFoundingByAll()
                             .withSplits(options.splits())
                             .withLabels(options.labels())
+                            .withRole(options.role())
                             .withKnownVersions(MemoryBudget.knownVersions())
                             .withLogs(limits.logs())
                             .withDisk(disk::usableBytes, disk.reserveBytes())
@@ -480,6 +487,8 @@ public final class ServerNode implements AutoCloseable {
             if (request.hasStatusRequest()) {
                 responder.respond(
                         Envelope.newBuilder().setStatusResponse(status()).build());
+            } else if (request.getPlacementRequest().hasAudit()) {
+                responder.respond(AuditLog.write(request.getPlacementRequest().getAudit()));
             } else {
                 store.onRequest(request, responder);
             }

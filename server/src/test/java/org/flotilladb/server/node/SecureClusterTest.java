@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -27,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Clusters with certificates: accepted and rejected logins, and the databases that each user reaches. */
 @Timeout(180)
@@ -81,6 +86,34 @@ class SecureClusterTest {
         for (String node : three) {
             assertRejected(node, "main", "app", "secret", "rong user name or password");
         }
+    }
+
+    @Test
+    void auditLogHasDdlAndGrantsWithoutPasswords() throws Exception {
+        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        Logger audit = (Logger) LoggerFactory.getLogger("org.flotilladb.audit");
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        audit.setLevel(Level.INFO);
+        audit.addAppender(events);
+        try {
+            value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'secret'");
+            value(node, "main", "SA", "first", "GRANT SELECT ON SCHEMA PUBLIC TO app");
+            assertThrows(SQLException.class, () -> value(node, "main", "app", "secret", "DROP USER SA"));
+        } finally {
+            audit.detachAppender(events);
+            audit.setLevel(null);
+        }
+
+        assertEquals(
+                List.of(
+                        "Statement: user SA, database main, done: CREATE USER app PASSWORD ?",
+                        "Statement: user SA, database main, done: GRANT SELECT ON SCHEMA PUBLIC TO app",
+                        "Statement: user APP, database main, failed with 90040: DROP USER SA"),
+                events.list.stream()
+                        .map(ILoggingEvent::getFormattedMessage)
+                        .filter(line -> line.startsWith("Statement"))
+                        .toList());
     }
 
     @Test

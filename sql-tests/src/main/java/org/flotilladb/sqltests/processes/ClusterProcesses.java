@@ -45,6 +45,9 @@ public final class ClusterProcesses implements AutoCloseable {
     /** The threads of the proxy read this list. */
     private final List<JavaProcess> nodes = new CopyOnWriteArrayList<>();
 
+    /** Whether the last initial member is a witness. */
+    private boolean hasWitness;
+
     private ClusterProcesses(Path directory, int count, List<String> options, List<String> javaOptions, boolean linked)
             throws IOException {
         this.directory = directory;
@@ -91,6 +94,13 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Starts a cluster whose connections between nodes can be cut with {@link #cutOff}. Linux only. */
     public static ClusterProcesses startLinked(Path directory, int count) throws IOException {
         return start(new ClusterProcesses(directory, count, List.of(), JavaProcess.USUAL_OPTIONS, true), count);
+    }
+
+    /** Like {@link #startLinked}, with two nodes that have rows and a witness. */
+    public static ClusterProcesses startWithWitness(Path directory) throws IOException {
+        ClusterProcesses cluster = new ClusterProcesses(directory, 3, List.of(), JavaProcess.USUAL_OPTIONS, true);
+        cluster.hasWitness = true;
+        return start(cluster, 3);
     }
 
     /**
@@ -162,6 +172,9 @@ public final class ClusterProcesses implements AutoCloseable {
                 index < first ? "--peers" : "--join",
                 String.join(",", addresses.subList(0, first))));
         arguments.addAll(options);
+        if (hasWitness && index == first - 1) {
+            arguments.add("--witness");
+        }
         return arguments;
     }
 

@@ -346,7 +346,7 @@ class ClusterHistoryTest {
             }
         }
 
-        /** Moves the peers of one node to nodes that have no peer of the same Region. */
+        /** Moves the peers of one node to nodes that have no voter of the same Region. */
         private void movePeers(int node) throws SQLException {
             List<String> calls = new ArrayList<>();
             try (Connection connection = DriverManager.getConnection(url);
@@ -354,6 +354,7 @@ class ClusterHistoryTest {
                 try (ResultSet rows = sql.executeQuery("SELECT R.REGION_ID, T.ADDRESS FROM FLOTILLA.REGIONS R"
                         + " JOIN FLOTILLA.STORES F ON LOCATE(F.STORE_ID, R.PEERS) > 0"
                         + " JOIN FLOTILLA.STORES T ON LOCATE(T.STORE_ID, R.PEERS) = 0"
+                        + " OR REGEXP_LIKE(R.PEERS, T.STORE_ID || ' ?.learner')"
                         + " WHERE R.TABLE_NAME LIKE '%HISTORY%' AND F.ADDRESS = '" + cluster.address(node) + "'")) {
                     while (rows.next()) {
                         calls.add("CALL FLOTILLA_MOVE_PEER(" + rows.getString(1) + ", '" + cluster.address(node)

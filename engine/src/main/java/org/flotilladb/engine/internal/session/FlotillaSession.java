@@ -36,6 +36,7 @@ public final class FlotillaSession implements SqlSession {
     private static final int MAX_STALE_ATTEMPTS = 20;
 
     private final FlotillaDatabase database;
+    private final String user;
     private final Staleness staleness = new Staleness();
     private final MirrorConnection connection;
     private final StatementRunner runner;
@@ -51,6 +52,7 @@ public final class FlotillaSession implements SqlSession {
     public FlotillaSession(FlotillaDatabase database, String user, String passwordHash, Map<String, String> settings)
             throws SQLException {
         this.database = database;
+        this.user = user;
         Map<String, String> h2Settings = new TreeMap<>(settings);
         String age = h2Settings.remove(StalenessFunction.SETTING);
         if (age != null) {
@@ -126,14 +128,23 @@ public final class FlotillaSession implements SqlSession {
         }
         SubqueryResults outer = SubqueryResults.enter();
         try {
-            return run(sql, work);
+            T result = run(sql, work);
+            audit(sql, "");
+            return result;
         } catch (SQLException e) {
+            audit(sql, String.valueOf(e.getSQLState()));
             throw ErrorAdvice.with(e, h2Session());
         } finally {
             SubqueryResults.resume(outer);
             if (explains) {
                 ReadExplanations.end();
             }
+        }
+    }
+
+    private void audit(String sql, String sqlState) {
+        if (database.keySpace().isProtected() && !closed && runner.traits(sql).defines()) {
+            database.keySpace().audit(database.name(), user, sql, sqlState);
         }
     }
 

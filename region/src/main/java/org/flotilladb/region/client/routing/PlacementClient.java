@@ -7,6 +7,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.AllocateIdsRequest;
+import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterVersion;
@@ -211,6 +212,11 @@ public final class PlacementClient {
                 });
     }
 
+    /** Writes an event to the audit log of a node. */
+    public CompletableFuture<?> audit(AuditRequest event) {
+        return call(PlacementRequest.newBuilder().setAudit(event).build());
+    }
+
     public CompletableFuture<LocateResponse> locate(byte[] key, int limit) {
         return locate(key, limit, Long.MAX_VALUE);
     }
@@ -238,7 +244,7 @@ public final class PlacementClient {
 
     /** Whether followers can answer the request, too. */
     private static boolean isForAnyPeer(PlacementRequest request) {
-        return request.hasLocate() || request.hasClusterInfo() || request.hasFindRegion();
+        return request.hasLocate() || request.hasClusterInfo() || request.hasFindRegion() || request.hasAudit();
     }
 
     private static String sentence(String words) {

@@ -9,6 +9,7 @@ import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.placement.engine.check.MergeCheck;
 import org.flotilladb.region.placement.engine.check.PeerColocator;
 import org.flotilladb.region.placement.engine.check.PeerMovePlanner;
+import org.flotilladb.region.placement.engine.check.ReadDemand;
 import org.flotilladb.region.placement.engine.check.SplitCheck;
 import org.flotilladb.region.placement.engine.operator.IdSource;
 import org.flotilladb.region.placement.engine.operator.OperatorController;
@@ -26,6 +27,7 @@ public final class AdminOperators {
     private final OperatorController operators;
     private final PeerMovePlanner moves;
     private final PeerColocator gathering;
+    private final ReadDemand readDemand;
     private final IdSource ids;
 
     AdminOperators(
@@ -33,11 +35,13 @@ public final class AdminOperators {
             OperatorController operators,
             PeerMovePlanner moves,
             PeerColocator gathering,
+            ReadDemand readDemand,
             IdSource ids) {
         this.cluster = cluster;
         this.operators = operators;
         this.moves = moves;
         this.gathering = gathering;
+        this.readDemand = readDemand;
         this.ids = ids;
     }
 
@@ -111,6 +115,9 @@ public final class AdminOperators {
             return new Outcome(running.id(), null, false);
         }
         String wrong = StepSafetyCheck.rejectsMerge(cluster, region, target);
+        if (wrong == null && readDemand.pauseForMerge(region, target)) {
+            return Outcome.later("the learners of both Regions are being removed");
+        }
         if (wrong == null) {
             wrong = gathering.rejects(region, target);
         }
@@ -141,6 +148,9 @@ public final class AdminOperators {
             return Outcome.refused("Region " + regionId + " has no voter on Store " + Long.toHexString(storeId)
                     + ": move a peer there first");
         }
+        if (cluster.isWitness(peer)) {
+            return Outcome.refused("Store " + Long.toHexString(storeId) + " is a witness: choose a Store with rows");
+        }
         if (!cluster.acceptsLeaders(cluster.store(storeId)) || !cluster.isLive(region, peer)) {
             return Outcome.refused(
                     "the peer of Region " + regionId + " on Store " + Long.toHexString(storeId)
@@ -160,13 +170,22 @@ public final class AdminOperators {
             return Outcome.NOTHING;
         }
         StoreView to = cluster.store(toStoreId);
-        if (old == null || region.peerOn(toStoreId) != null) {
+        Peer present = region.peerOn(toStoreId);
+        if (old == null || (present != null && !cluster.isReadReplica(present))) {
             return Outcome.refused("Region " + regionId + " must have a peer on Store " + Long.toHexString(fromStoreId)
                     + " and none on Store " + Long.toHexString(toStoreId));
         }
         if (to == null || !cluster.acceptsPeers(to)) {
             return Outcome.refused("Store " + Long.toHexString(toStoreId)
                     + " accepts no peers at the moment: it is unresponsive, full, being drained, or unknown");
+        }
+        if (cluster.isReadReplica(old)) {
+            return Outcome.refused("the peer on Store " + Long.toHexString(fromStoreId)
+                    + " is a learner for the reads of its application: move a voter");
+        }
+        if (to.isWitness() && !cluster.mayVote(region, to, old)) {
+            return Outcome.refused("Store " + Long.toHexString(toStoreId)
+                    + " is a witness, and too few voters of Region " + regionId + " would have rows");
         }
         if (region.joint() || !cluster.hasQuorum(region)) {
             return Outcome.later("Region " + regionId + " is changing its members, or no majority of them responds");

@@ -20,6 +20,7 @@ import org.flotilladb.region.placement.engine.check.MembersCheck;
 import org.flotilladb.region.placement.engine.check.MergeCheck;
 import org.flotilladb.region.placement.engine.check.PeerColocator;
 import org.flotilladb.region.placement.engine.check.PeerMovePlanner;
+import org.flotilladb.region.placement.engine.check.ReadDemand;
 import org.flotilladb.region.placement.engine.check.RegionBalance;
 import org.flotilladb.region.placement.engine.check.RegionCheck;
 import org.flotilladb.region.placement.engine.check.ReplicaCheck;
@@ -62,6 +63,7 @@ public final class PlacementEngine {
     private final AdminOperators steering;
     private final MembersCheck members;
     private final LostStoreCheck lostStores;
+    private final ReadDemand readDemand;
     private long patrolled;
 
     /**
@@ -74,17 +76,18 @@ public final class PlacementEngine {
         operators = new OperatorController(cluster);
         PeerMovePlanner moves = new PeerMovePlanner(cluster, operators, ids);
         PeerColocator gathering = new PeerColocator(cluster, operators, moves, ids);
+        readDemand = new ReadDemand(cluster);
         checks = List.of(
                 new LeaderCheck(cluster, moves),
                 new ReplicaCheck(cluster, operators, moves),
-                new LearnerCheck(cluster, moves),
+                new LearnerCheck(cluster, operators, moves, readDemand),
                 new SplitCheck(ids),
                 new SpreadCheck(cluster, operators, moves),
-                new MergeCheck(cluster, operators, gathering));
+                new MergeCheck(cluster, operators, gathering, readDemand));
         leaderBalance = new LeaderBalance(cluster, operators);
         regionBalance = new RegionBalance(cluster, operators, moves);
         loadBalance = new LoadBalance(cluster, operators);
-        steering = new AdminOperators(cluster, operators, moves, gathering, ids);
+        steering = new AdminOperators(cluster, operators, moves, gathering, readDemand, ids);
         members = new MembersCheck(cluster);
         lostStores = new LostStoreCheck(cluster);
     }
@@ -96,6 +99,7 @@ public final class PlacementEngine {
         cluster.at(nowNs);
         operators.restart(term << ID_BITS_PER_TERM);
         cluster.stores().forEach(store -> store.restart(nowNs));
+        readDemand.restart();
         patrolled = 0;
     }
 
@@ -120,6 +124,7 @@ public final class PlacementEngine {
         StoreView store = cluster.store(heartbeat.getStoreId());
         if (store != null) {
             store.receive(heartbeat, nowNs);
+            readDemand.receive(heartbeat, nowNs);
         }
     }
 
@@ -159,6 +164,7 @@ public final class PlacementEngine {
     public void pass(long nowNs) {
         cluster.at(nowNs);
         operators.expire();
+        readDemand.expire();
         List<RegionView> some = regions.fromId(patrolled).stream().limit(PATROL).toList();
         for (RegionView region : some) {
             if (cluster.isConnected(cluster.store(region.leaderStoreId()))) {

@@ -3,7 +3,6 @@ package org.flotilladb.region.store.cluster;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.flotilladb.proto.ClusterInfoResponse;
@@ -36,6 +35,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +55,6 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private final MessageTransport transport;
     private final EventLoop loop;
     private final KvStore data;
-    private final BooleanSupplier isDiskSlow;
     private final Consumer<RegionRequest> execute;
     private final long incarnation;
     private final PlacementContacts contacts = new PlacementContacts();
@@ -89,7 +88,6 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /**
-     * @param isDiskSlow whether another Store should lead because of this one's disk
      * @param execute executes the Placement Driver's instructions for Regions that this Store leads
      * @param incarnation a random number that identifies this run of the process
      */
@@ -99,14 +97,12 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             MessageTransport transport,
             EventLoop loop,
             KvStore data,
-            BooleanSupplier isDiskSlow,
             Consumer<RegionRequest> execute,
             long incarnation) {
         this.settings = settings;
         this.transport = transport;
         this.loop = loop;
         this.data = data;
-        this.isDiskSlow = isDiskSlow;
         this.execute = execute;
         this.incarnation = incarnation;
         this.timestamps = new TimestampLimit(clock, this::freshTimestamp);
@@ -132,7 +128,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         ClusterInit init = now.getInit();
         boolean byPosition = settings.nodeId() > 0
                 && init.getStoreIdsCount() == settings.nodeAddresses().size();
-        addresses.are(now.getStoresCount() > 0 ? now.getStoresList() : storesOf(init));
+        addresses.are(now.getStoresCount() > 0 ? now.getStoresList() : StoreAddresses.initial(init));
         for (int i = 0; byPosition && i < init.getStoreIdsCount(); i++) {
             // The settings have the current addresses: after a move of its directory or a change of its port, a node is
             // still the same Store. The position of a removed Store may belong to another node.
@@ -141,17 +137,6 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             }
         }
         updateContacts();
-    }
-
-    private static List<StoreInfo> storesOf(ClusterInit init) {
-        List<StoreInfo> stores = new ArrayList<>();
-        for (int i = 0; i < init.getStoreIdsCount(); i++) {
-            stores.add(StoreInfo.newBuilder()
-                    .setId(init.getStoreIds(i))
-                    .setAddress(init.getNodeAddresses(i))
-                    .build());
-        }
-        return stores;
     }
 
     /**
@@ -244,6 +229,11 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             }
         }
         return others;
+    }
+
+    /** Whether a Store is a witness. The result may be outdated for other Stores than this one. */
+    public boolean isWitness(long id) {
+        return id == storeId ? settings.isWitness() : addresses.isWitness(id);
     }
 
     public boolean isOther(long otherStoreId) {
@@ -398,8 +388,13 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /** Sends the heartbeat of this Store once a second. The response has the state of the cluster. */
-    public void sendHeartbeat() {
+    public void sendHeartbeat(boolean isDiskSlow, List<ByteString> readKeys) {
         if (storeId == 0 || !settings.members().directed()) {
+            return;
+        }
+        unansweredHeartbeats = Math.min(unansweredHeartbeats, MAX_HEARTBEATS_COUNTED) + 1;
+        if (settings.isWitness() && !registered) {
+            // The Placement Driver may not have the label yet, and would count on rows in this Store.
             return;
         }
         StoreHeartbeat.Builder heartbeat = StoreHeartbeat.newBuilder()
@@ -408,14 +403,16 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 .setKnownStoresVersion(known.getStoresVersion())
                 .setLife(incarnation)
                 .setHighestVersion(settings.highestVersion())
-                .setDiskSlow(isDiskSlow.getAsBoolean());
+                .setDiskSlow(isDiskSlow);
+        if (settings.role() == StoreRole.APPLICATION && clusterVersion() >= ClusterVersion.REPLICA_READS) {
+            heartbeat.setReadsLocally(true).addAllReadKeys(readKeys);
+        }
         if (settings.capacityBytes() > 0) {
             heartbeat
                     .setCapacityBytes(settings.capacityBytes())
                     .setAvailableBytes(Math.min(settings.usableBytes().getAsLong(), settings.capacityBytes()))
                     .setReserveBytes(settings.minUsableBytes());
         }
-        unansweredHeartbeats = Math.min(unansweredHeartbeats, MAX_HEARTBEATS_COUNTED) + 1;
         askLeader(PlacementRequest.newBuilder().setStoreHeartbeat(heartbeat).build(), response -> {
             if (response.hasStoreHeartbeat()) {
                 unansweredHeartbeats = 0;

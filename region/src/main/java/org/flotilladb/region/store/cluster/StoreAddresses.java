@@ -1,8 +1,11 @@
 package org.flotilladb.region.store.cluster;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.StoreInfo;
 
 /**
@@ -14,6 +17,19 @@ final class StoreAddresses {
     private final TreeMap<Long, String> listed = new TreeMap<>();
     private final TreeMap<Long, String> current = new TreeMap<>();
     private final TreeMap<Long, String> firstListed = new TreeMap<>();
+    private final TreeSet<Long> witnesses = new TreeSet<>();
+
+    /** The Stores with which the cluster has started. */
+    static List<StoreInfo> initial(ClusterInit init) {
+        List<StoreInfo> stores = new ArrayList<>();
+        for (int i = 0; i < init.getStoreIdsCount(); i++) {
+            stores.add(StoreInfo.newBuilder()
+                    .setId(init.getStoreIds(i))
+                    .setAddress(init.getNodeAddresses(i))
+                    .build());
+        }
+        return stores;
+    }
 
     /** Sets an address that the Store itself reported, or that this node's start command contains. */
     void today(long storeId, String address) {
@@ -26,8 +42,12 @@ final class StoreAddresses {
     /** Sets the replicated list of all Stores. */
     void are(List<StoreInfo> stores) {
         listed.clear();
+        witnesses.clear();
         for (StoreInfo store : stores) {
             listed.put(store.getId(), store.getAddress());
+            if (store.getWitness()) {
+                witnesses.add(store.getId());
+            }
             String first = firstListed.putIfAbsent(store.getId(), store.getAddress());
             if (first != null && !first.equals(store.getAddress())) {
                 current.remove(store.getId());
@@ -52,5 +72,9 @@ final class StoreAddresses {
         TreeMap<Long, String> all = new TreeMap<>(listed);
         all.putAll(current);
         return all.values();
+    }
+
+    boolean isWitness(long storeId) {
+        return witnesses.contains(storeId);
     }
 }

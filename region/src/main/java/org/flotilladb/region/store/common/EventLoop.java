@@ -1,6 +1,8 @@
 package org.flotilladb.region.store.common;
 
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -130,5 +132,24 @@ public final class EventLoop {
     public void close() {
         closed = true;
         queue.clear();
+    }
+
+    /** Waits up to ten seconds until the tasks that were submitted before have run, even if the thread is interrupted. */
+    public void awaitIdle() {
+        CountDownLatch done = new CountDownLatch(1);
+        submit(done::countDown);
+        boolean interrupted = false;
+        boolean waited = false;
+        while (!waited) {
+            try {
+                done.await(10, TimeUnit.SECONDS);
+                waited = true;
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

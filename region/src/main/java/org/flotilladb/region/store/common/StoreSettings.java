@@ -4,9 +4,11 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.StoreLabel;
+import org.flotilladb.proto.WitnessLabel;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.Scheduler;
@@ -31,6 +33,7 @@ public final class StoreSettings {
     private PlacementSettings placement = PlacementSettings.getDefaultInstance();
     private List<StoreLabel> labels = List.of();
     private int knownVersions = DEFAULT_KNOWN_VERSIONS;
+    private StoreRole role = StoreRole.SERVER;
     private boolean foundedByAll;
     private int highestVersion = ClusterVersion.HIGHEST;
     private FailPoints failPoints = FailPoints.OFF;
@@ -59,6 +62,7 @@ public final class StoreSettings {
         copy.splits = splits;
         copy.placement = placement;
         copy.labels = labels;
+        copy.role = role;
         copy.knownVersions = knownVersions;
         copy.foundedByAll = foundedByAll;
         copy.highestVersion = highestVersion;
@@ -122,6 +126,10 @@ public final class StoreSettings {
                         .build())
                 .toList();
         return with(copy -> copy.labels = all);
+    }
+
+    public StoreSettings withRole(StoreRole other) {
+        return with(copy -> copy.role = other);
     }
 
     public StoreSettings withKnownVersions(int other) {
@@ -219,9 +227,19 @@ public final class StoreSettings {
         return placement;
     }
 
-    /** The location of the Store, with the labels {@code zone} and {@code host}. */
+    /** The location of the Store, with the labels {@code zone} and {@code host}, and the label of a witness. */
     public List<StoreLabel> labels() {
-        return labels;
+        return isWitness()
+                ? Stream.concat(labels.stream(), Stream.of(WitnessLabel.LABEL)).toList()
+                : labels;
+    }
+
+    public StoreRole role() {
+        return role;
+    }
+
+    public boolean isWitness() {
+        return role == StoreRole.WITNESS;
     }
 
     /** The number of keys whose newest version is kept in memory; a power of two. */

@@ -145,9 +145,9 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
                     peer == null
                             ? RegionErrors.notFound(regionId)
                             : peer.serving() ? RegionErrors.notReady("leadership has changed") : peer.notLeaderError());
-        } else if (comparison.isOver(peer.region(), corruptPeers(regionId), clock.nanoTime())) {
+        } else if (comparison.isOver(peer.witness.replicas(), corruptPeers(regionId), clock.nanoTime())) {
             running.remove(regionId);
-            CheckRegionResponse outcome = comparison.outcome(peer.region());
+            CheckRegionResponse outcome = comparison.outcome(peer.witness.replicas());
             conclude(peer, comparison, outcome);
             comparison.answer(
                     RegionResponse.newBuilder().setCheckRegion(outcome).build());

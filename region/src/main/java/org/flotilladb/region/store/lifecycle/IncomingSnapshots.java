@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Family;
@@ -98,6 +99,15 @@ public final class IncomingSnapshots {
      * when too many transfers are running.
      */
     public void begin(Offer offer, Listener listener) {
+        begin(offer, listener, Incoming::next);
+    }
+
+    /** Like {@link #begin}, for a witness: it installs only the record of the Region and the position in the log. */
+    void beginWithoutRows(Offer offer, Listener listener) {
+        begin(offer, listener, Incoming::skipRows);
+    }
+
+    private void begin(Offer offer, Listener listener, Consumer<Incoming> firstStep) {
         Incoming present = byRegion.get(offer.regionId());
         if (present != null) {
             if (present.offer.snapshot().getId() == offer.snapshot().getId()
@@ -112,7 +122,7 @@ public final class IncomingSnapshots {
         }
         Incoming incoming = new Incoming(offer, listener);
         byRegion.put(offer.regionId(), incoming);
-        incoming.next();
+        firstStep.accept(incoming);
     }
 
     /** Stops the transfer for a peer that was removed. */
@@ -171,6 +181,12 @@ public final class IncomingSnapshots {
                 listener.failed(offer);
             }
             deleteRows();
+        }
+
+        void skipRows() {
+            family = RegionData.ROWS.size() - 1;
+            scheduler.execute(
+                    () -> take(SnapshotChunkResponse.newBuilder().setDone(true).build()));
         }
 
         /** Requests the next chunk, now or when the bandwidth budget allows it. Called in the loop. */

@@ -56,7 +56,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     /** A prepared source with a peer on this Store. */
     private static final class Prepared {
         private final MergeState state;
-        private final TreeSet<Long> witnesses = new TreeSet<>();
+        private final TreeSet<Long> confirmations = new TreeSet<>();
         private long ledTicks;
         private int nextPeer;
 
@@ -224,7 +224,7 @@ public final class MergeCoordinator implements AdjacentRegions {
             }
             case REFUSED -> {
                 if (leads) {
-                    merge.witnesses.add(source.peerId());
+                    merge.confirmations.add(source.peerId());
                 } else {
                     notices.mergeRefused(source, merge.state.getPrepareIndex());
                 }
@@ -235,7 +235,7 @@ public final class MergeCoordinator implements AdjacentRegions {
                 }
             }
         }
-        boolean proven = isQuorum(source.region(), merge.witnesses);
+        boolean proven = isQuorum(source.region(), merge.confirmations);
         if (leads
                 && (proven
                         || (isTimedOut(merge) && regions.context().failPoints().hit("merge-rolled-back-by-time")))) {
@@ -254,22 +254,22 @@ public final class MergeCoordinator implements AdjacentRegions {
         return tombstone != null && tombstone.hasRegion() ? tombstone.getRegion() : null;
     }
 
-    private static boolean isQuorum(Region region, TreeSet<Long> witnesses) {
+    private static boolean isQuorum(Region region, TreeSet<Long> confirmations) {
         int voters = 0;
         int agree = 0;
         for (Peer peer : region.getPeersList()) {
             voters++;
-            agree += witnesses.contains(peer.getId()) ? 1 : 0;
+            agree += confirmations.contains(peer.getId()) ? 1 : 0;
         }
         return agree > voters / 2;
     }
 
     /** Handles the notice of a source's peer: as far as its Store knows, the merge cannot be committed any more. */
-    public void witness(GroupMessage wire) {
+    public void refusalConfirmed(GroupMessage wire) {
         Prepared merge = prepared.get(wire.getGroupId());
         RegionPeer source = peer(wire.getGroupId());
         if (merge != null && source != null && wire.getMergeRefused() == merge.state.getPrepareIndex()) {
-            merge.witnesses.add(wire.getMessage().getFrom());
+            merge.confirmations.add(wire.getMessage().getFrom());
         }
     }
 

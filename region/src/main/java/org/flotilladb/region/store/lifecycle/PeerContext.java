@@ -132,6 +132,11 @@ final class PeerContext implements StoreContext {
     }
 
     @Override
+    public boolean isWitness(long storeId) {
+        return cluster.isWitness(storeId);
+    }
+
+    @Override
     public boolean isUnresponsive(long otherStoreId) {
         return regions.hibernation().isUnresponsive(otherStoreId);
     }
@@ -165,7 +170,7 @@ final class PeerContext implements StoreContext {
 
     @Override
     public Snapshot snapshotOf(RegionPeer peer, long minIndex) {
-        return regions.outgoing().get(peer, minIndex);
+        return peer.witness.isHere() ? null : regions.outgoing().get(peer, minIndex);
     }
 
     @Override

@@ -71,6 +71,8 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             step(peer, message);
         } else if (isRangeOccupied(snapshot.getRegion()) || regions.disk().writeRejection(0, true) != null) {
             failed(offer);
+        } else if (peer.witness.isHere()) {
+            incoming.beginWithoutRows(offer, this);
         } else {
             incoming.begin(offer, this);
         }

@@ -63,7 +63,7 @@ public final class RangeDeleter {
         if (walk != null && nowNs - walk.askedNs > RESPONSE_TIMEOUT_NS) {
             walk.finish(false);
         }
-        DroppedRange next = walk == null ? peer.droppedRanges.next(peer.safePoint, nowNs) : null;
+        DroppedRange next = walk == null ? peer.droppedRanges.next(peer.safePoint::allowsRemoval, nowNs) : null;
         if (next != null && !peer.contains(next.start())) {
             // A split moved the range to another Region, whose leader finds it.
             peer.droppedRanges.remove(next);

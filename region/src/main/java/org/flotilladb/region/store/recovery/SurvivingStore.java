@@ -28,6 +28,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 
 /**
@@ -62,6 +63,9 @@ public final class SurvivingStore {
         known = ClusterRecord.read(data);
         if (known == null) {
             throw refused(name + " belongs to no cluster, so there is nothing to recover");
+        }
+        if (StoreRole.isWitness(data)) {
+            throw refused(name + " belongs to a witness and has no rows: name only the directories of the other nodes");
         }
     }
 

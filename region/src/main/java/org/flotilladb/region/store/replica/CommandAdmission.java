@@ -102,7 +102,10 @@ public final class CommandAdmission {
 
     private RegionResponse notServing() {
         if (peer.group().node().isLeader()) {
-            return RegionErrors.notReady("the leader of Region " + peer.region().getId() + " is not ready yet");
+            String why = peer.witness.isHere()
+                    ? " is a witness, and no node with rows has caught up: start all nodes"
+                    : " is not ready yet";
+            return RegionErrors.notReady("the leader of Region " + peer.region().getId() + why);
         }
         if (!store.failPoints().hit("resting-follower-not-woken")) {
             // The client may ask this peer because the leader does not respond. Awake, the follower notices that.

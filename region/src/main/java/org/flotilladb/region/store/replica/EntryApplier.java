@@ -181,7 +181,7 @@ final class EntryApplier implements StateMachine {
             peer.mergeState.applyForget(command.getForgetMerged(), batch);
         } else if (command.hasRemoveRange()) {
             removeRange(command.getRemoveRange(), batch);
-        } else {
+        } else if (!peer.witness.isHere()) {
             write(command, batch);
         }
         return response;
@@ -297,7 +297,7 @@ final class EntryApplier implements StateMachine {
 
     @Override
     public void view() {
-        if (!peer.removed() && !peer.isQuarantined()) {
+        if (!peer.removed() && !peer.isQuarantined() && !peer.witness.isHere()) {
             store.health()
                     .computeChecksum(peer, checkIndex, checkTerm, store.data().snapshot());
         }

@@ -18,6 +18,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
 import org.flotilladb.region.store.txn.KeyLatches;
 import org.flotilladb.region.store.txn.LockWaitQueue;
 import org.flotilladb.region.store.txn.MemoryLocks;
@@ -50,6 +51,7 @@ public final class RegionPeer implements RegionLeader {
     public final PeerHibernation hibernation = new PeerHibernation(this);
     public final ReplicaReads reads;
     public final ServingState servingState;
+    public final WitnessRules witness;
     private final EntryApplier applier;
     private final RegionLoad load;
 
@@ -67,6 +69,7 @@ public final class RegionPeer implements RegionLeader {
         this.store = store;
         this.region = region;
         this.peerId = peerId;
+        this.witness = new WitnessRules(this, store);
         this.admission = new CommandAdmission(this, store);
         this.proposals = new PendingProposals(this, store);
         this.configChanges = new ConfigChangeProposer(this, store);
@@ -246,7 +249,12 @@ public final class RegionPeer implements RegionLeader {
 
     /** Whether this replica may serve reads if it has a lease. */
     boolean mayServeReads() {
-        return !removed && !quarantined && !closed && !mergeState.stopsServing() && !mergeState.hasInvisibleRows();
+        return !removed
+                && !quarantined
+                && !closed
+                && !witness.isHere()
+                && !mergeState.stopsServing()
+                && !mergeState.hasInvisibleRows();
     }
 
     /** Ends serving after the loss of leadership. Commands that wait are redirected to the new leader. */
@@ -335,6 +343,7 @@ public final class RegionPeer implements RegionLeader {
 
     public void tick(long nowNs) {
         group.tick(nowNs);
+        witness.tick(nowNs);
         admission.expire(nowNs);
         reads.tick(nowNs);
         if (memoryLocks.size() > 0) {
@@ -429,10 +438,16 @@ public final class RegionPeer implements RegionLeader {
         long nowNs = store.clock().nanoTime();
         // A peer that lacks more bytes than the Region has gets a Raft snapshot instead: that is shorter.
         long maxBehindBytes = load.isMeasured() ? Math.max(load.size().bytes(), keep.bytes()) : Long.MAX_VALUE;
+        // If this leader fails, a witness can send the log to the other peers, but no Raft snapshot.
+        boolean hasWitness = witness.isInRegion();
         long index = group.compactIndex(
                 keep,
-                new LogLimit(members.logMaxEntriesBehind(), maxBehindBytes),
-                id -> id == peerId || liveness.unheardNs(id, nowNs) <= members.peerDownNs());
+                new LogLimit(
+                        members.logMaxEntriesBehind(),
+                        Math.max(maxBehindBytes, hasWitness ? WitnessRules.KEPT_LOG_BYTES : 0)),
+                id -> id == peerId
+                        || (hasWitness && witness.hasRows(id))
+                        || liveness.unheardNs(id, nowNs) <= members.peerDownNs());
         if (index > 0 && serving() && !mergeState.keepsLog()) {
             try {
                 group.propose(

@@ -86,6 +86,7 @@ public final class ServingState {
         if (leads
                 && serveTerm != term
                 && !timestampRequested
+                && !peer.witness.isHere()
                 && peer.group().applied() >= peer.group().node().termStartIndex()) {
             // The order is a safety rule: apply an entry of the own term, then request a timestamp, then serve.
             timestampRequested = true;

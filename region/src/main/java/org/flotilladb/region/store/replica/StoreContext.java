@@ -41,6 +41,9 @@ public interface StoreContext {
 
     String addressOf(long storeId);
 
+    /** Whether the peers of a Store have no rows. The result may be outdated for other Stores than this one. */
+    boolean isWitness(long storeId);
+
     /** Whether this Store has a peer of the Region, possibly a quarantined one. */
     boolean hasRegion(long regionId);
 

@@ -54,9 +54,12 @@ class PlacementEngineTest {
                 + " commands done, operators " + kinds + ", balanced after " + longestMs / 1000 + " s at most");
         if (one == null && seeds >= SEEDS) {
             for (PlacementOperator.Kind kind : PlacementOperator.Kind.values()) {
-                // Merges are switched off by default: see MergeCheckTest.
+                // Merges are switched off by default: see MergeCheckTest. The model has no applications: see
+                // ReadDemandTest.
                 assertTrue(
-                        kind == PlacementOperator.Kind.MERGE || kinds.getOrDefault(kind.name(), 0) > 0,
+                        kind == PlacementOperator.Kind.MERGE
+                                || kind == PlacementOperator.Kind.READ_REPLICA
+                                || kinds.getOrDefault(kind.name(), 0) > 0,
                         "no seed has needed an operator of kind " + kind.name());
             }
         }

@@ -19,8 +19,6 @@ import org.flotilladb.proto.login.ScramVerifier;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.Scheduler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks logins against the users of the databases. It reads the catalog on a thread of its own, because this takes requests to the cluster.
@@ -38,11 +36,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     /** The user that creates the database {@link #MAIN}. */
     public static final String INITIAL_ADMIN = "SA";
 
-    private static final Logger AUDIT = LoggerFactory.getLogger("org.flotilladb.audit");
     private static final int MAX_WAITING = 200;
-    /** The longest name in H2. */
-    private static final int MAX_NAME = 256;
-
     private static final int NONCE_BYTES = 18;
     private static final String WRONG = "wrong user name or password";
 
@@ -92,11 +86,6 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         return bytes;
     }
 
-    /** Limits a name from an unknown sender, and removes characters that could forge lines of the log. */
-    private static String name(String given) {
-        return given.substring(0, Math.min(given.length(), MAX_NAME)).replaceAll("\\p{Cntrl}", "?");
-    }
-
     /** The account for which a client proves its password. */
     private record Account(DatabaseUsers.User user, AccessRights rights, ScramVerifier verifier) {}
 
@@ -122,7 +111,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
                 answer.accept(Outcome.rejected("too many clients log in at the moment: try again"));
                 return;
             }
-            long delayMs = user == null ? throttle.delayMs(address, name(step.getUser())) : 0;
+            long delayMs = user == null ? throttle.delayMs(address, AuditLog.name(step.getUser())) : 0;
             thread.schedule(delayMs * 1_000_000, () -> {
                 waiting.decrementAndGet();
                 answer.accept(check(step));
@@ -138,9 +127,11 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         }
 
         private Outcome begin(Login first) {
-            database = first.getDatabase().isEmpty() ? MAIN : name(first.getDatabase());
+            database = first.getDatabase().isEmpty() ? MAIN : AuditLog.name(first.getDatabase());
             boolean byCertificate = first.getScram().isEmpty();
-            user = first.getUser().isEmpty() && certificateName != null ? certificateName : name(first.getUser());
+            user = first.getUser().isEmpty() && certificateName != null
+                    ? certificateName
+                    : AuditLog.name(first.getUser());
             if (byCertificate && certificateName == null) {
                 return failed("log in with a user and a password, or with a client certificate of this cluster");
             }
@@ -221,13 +212,13 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
 
         private Outcome failed(String reason) {
             throttle.failed(address, user);
-            AUDIT.warn("Login rejected: user {}, database {}, from {}: {}", user, database, address, reason);
+            AuditLog.LOG.warn("Login rejected: user {}, database {}, from {}: {}", user, database, address, reason);
             return Outcome.rejected(reason);
         }
 
         private Outcome succeeded(String proof, String lastScram) {
             throttle.succeeded(address, user);
-            AUDIT.info("Login: user {}, database {}, from {}, by {}", user, database, address, proof);
+            AuditLog.LOG.info("Login: user {}, database {}, from {}, by {}", user, database, address, proof);
             return Outcome.accepted(complete(lastScram), account.rights);
         }
     }

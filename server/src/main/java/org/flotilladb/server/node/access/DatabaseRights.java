@@ -47,6 +47,8 @@ final class DatabaseRights implements AccessRights {
                             FIND_REGION,
                             LIST_OPERATORS,
                             ANNOUNCE -> true;
+                    case AUDIT ->
+                        request.getPlacementRequest().getAudit().getDatabase().equals(database);
                     case SPLIT_AT ->
                         contains(request.getPlacementRequest().getSplitAt().getKey());
                     default -> false;

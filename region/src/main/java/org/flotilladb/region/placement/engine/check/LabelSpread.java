@@ -25,7 +25,10 @@ final class LabelSpread {
         int shared = 0;
         for (Peer peer : region.peers()) {
             StoreView other = cluster.store(peer.getStoreId());
-            if (other != null && other != store && (except == null || peer.getId() != except.getId())) {
+            if (other != null
+                    && other != store
+                    && !cluster.isReadReplica(peer)
+                    && (except == null || peer.getId() != except.getId())) {
                 shared += shared(store, other);
             }
         }

@@ -22,11 +22,14 @@ public final class MergeCheck implements RegionCheck {
     private final ClusterView cluster;
     private final OperatorController operators;
     private final PeerColocator gathering;
+    private final ReadDemand readDemand;
 
-    public MergeCheck(ClusterView cluster, OperatorController operators, PeerColocator gathering) {
+    public MergeCheck(
+            ClusterView cluster, OperatorController operators, PeerColocator gathering, ReadDemand readDemand) {
         this.cluster = cluster;
         this.operators = operators;
         this.gathering = gathering;
+        this.readDemand = readDemand;
     }
 
     @Override
@@ -64,6 +67,7 @@ public final class MergeCheck implements RegionCheck {
                 && bytes(region, target) < cluster.policy().mergeBelowBytes()
                 && operators.freeForBalance(target.id())
                 && StepSafetyCheck.rejectsMerge(cluster, region, target) == null
+                && !readDemand.pauseForMerge(region, target)
                 && gathering.rejects(region, target) == null
                 && gathering.fits(region, target);
     }

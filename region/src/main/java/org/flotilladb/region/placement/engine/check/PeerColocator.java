@@ -108,6 +108,7 @@ public final class PeerColocator {
             long storeId = peer.getStoreId();
             boolean able = storeId != except && cluster.acceptsLeaders(cluster.store(storeId));
             if (storeId != except
+                    && !cluster.isWitness(peer)
                     && (best == 0
                             || (able
                                     && operators.outlook().leaders(storeId)

@@ -36,7 +36,7 @@ public final class PeerMovePlanner {
         int bestShared = Integer.MAX_VALUE;
         StoreView best = null;
         for (StoreView store : cluster.stores()) {
-            if (!cluster.acceptsPeers(store) || region.peerOn(store.id()) != null) {
+            if (!cluster.acceptsPeers(store) || !cluster.mayVote(region, store, leaving)) {
                 continue;
             }
             int shared = LabelSpread.shared(cluster, region, store, leaving);
@@ -44,14 +44,24 @@ public final class PeerMovePlanner {
                 bestShared = shared;
                 best = null;
             }
-            if (shared == bestShared && mayReceive(store, urgent) && (best == null || emptier(store, best))) {
+            if (shared == bestShared
+                    && mayReceive(store, urgent)
+                    && (best == null || receivesBefore(region, store, best))) {
                 best = store;
             }
         }
         return best;
     }
 
-    private boolean emptier(StoreView a, StoreView b) {
+    /** Prefers a Store with rows to a witness, then one that has the Region already, then the one with fewer peers. */
+    private boolean receivesBefore(RegionView region, StoreView a, StoreView b) {
+        if (a.isWitness() != b.isWitness()) {
+            return b.isWitness();
+        }
+        boolean hasRegion = region.peerOn(a.id()) != null;
+        if (hasRegion != (region.peerOn(b.id()) != null)) {
+            return hasRegion;
+        }
         return operators.outlook().regions(a.id()) < operators.outlook().regions(b.id());
     }
 
@@ -71,7 +81,10 @@ public final class PeerMovePlanner {
     /** A learner that has caught up, is not needed for another purpose and may stay on its Store; or null. */
     Peer spareLearner(RegionView region) {
         for (Peer learner : region.learners()) {
-            if (cluster.isLive(region, learner) && cluster.acceptsPeers(cluster.store(learner.getStoreId()))) {
+            if (cluster.isLive(region, learner)
+                    && !cluster.isWitness(learner)
+                    && !cluster.isReadReplica(learner)
+                    && cluster.acceptsPeers(cluster.store(learner.getStoreId()))) {
                 return learner;
             }
         }
@@ -106,7 +119,11 @@ public final class PeerMovePlanner {
     }
 
     /** The steps that add a voter, or null if no IDs are available. */
-    List<OperatorStep> add(StoreView to) {
+    List<OperatorStep> add(RegionView region, StoreView to) {
+        Peer learner = region.peerOn(to.id());
+        if (learner != null) {
+            return List.of(OperatorStep.ChangePeers.promote(learner));
+        }
         long id = ids.take(1);
         if (id == 0) {
             return null;
@@ -115,8 +132,18 @@ public final class PeerMovePlanner {
         return List.of(OperatorStep.ChangePeers.add(id, to.id()), OperatorStep.ChangePeers.promote(added));
     }
 
+    /** The step that adds a learner, or null if no IDs are available. */
+    List<OperatorStep> addLearner(StoreView to) {
+        long id = ids.take(1);
+        return id == 0 ? null : List.of(OperatorStep.ChangePeers.add(id, to.id()));
+    }
+
     /** The steps that replace a peer with one on another Store, or null if no IDs are available. */
     public List<OperatorStep> replace(RegionView region, Peer old, StoreView to) {
+        Peer learner = region.peerOn(to.id());
+        if (learner != null) {
+            return exchange(region, old, learner);
+        }
         long id = ids.take(1);
         if (id == 0) {
             return null;

@@ -55,7 +55,7 @@ public final class RegionBalance {
     private boolean one() {
         List<StoreView> sources = new ArrayList<>();
         for (StoreView store : cluster.stores()) {
-            if (cluster.isConnected(store) && cluster.mayHavePeers(store)) {
+            if (cluster.isConnected(store) && cluster.mayHavePeers(store) && !store.isWitness()) {
                 sources.add(store);
             }
         }
@@ -142,8 +142,9 @@ public final class RegionBalance {
             return false;
         }
         Peer leaving = region.peerOn(source.id());
-        return LabelSpread.shared(cluster, region, target, leaving)
-                <= LabelSpread.shared(cluster, region, source, leaving);
+        return !cluster.isReadReplica(leaving)
+                && LabelSpread.shared(cluster, region, target, leaving)
+                        <= LabelSpread.shared(cluster, region, source, leaving);
     }
 
     /**

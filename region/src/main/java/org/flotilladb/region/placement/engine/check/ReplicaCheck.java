@@ -38,6 +38,9 @@ public final class ReplicaCheck implements RegionCheck {
             plan = tooFew(region);
         }
         if (plan == null) {
+            plan = tooManyWitnesses(region);
+        }
+        if (plan == null) {
             plan = tooMany(region);
         }
         return plan == null ? drained(region) : plan;
@@ -115,7 +118,16 @@ public final class ReplicaCheck implements RegionCheck {
             return plan(Kind.ADD, reason, List.of(OperatorStep.ChangePeers.promote(spare)));
         }
         StoreView target = moves.target(region, null, true);
-        return target == null ? null : plan(Kind.ADD, reason, moves.add(target));
+        return target == null ? null : plan(Kind.ADD, reason, moves.add(region, target));
+    }
+
+    private Plan tooManyWitnesses(RegionView region) {
+        if (cluster.spareWitnesses(region.voters()) >= 0) {
+            return null;
+        }
+        Peer witness =
+                region.voters().stream().filter(cluster::isWitness).findFirst().orElseThrow();
+        return leave(region, witness, Kind.REMOVE, "too few of its voters have rows");
     }
 
     private Plan tooMany(RegionView region) {

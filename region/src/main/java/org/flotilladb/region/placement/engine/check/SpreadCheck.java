@@ -29,7 +29,7 @@ public final class SpreadCheck implements RegionCheck {
         Peer moved = null;
         StoreView to = null;
         int most = 0;
-        for (Peer peer : region.peers()) {
+        for (Peer peer : region.voters()) {
             StoreView from = cluster.store(peer.getStoreId());
             int shared = from == null ? 0 : LabelSpread.shared(cluster, region, from, peer);
             if (shared == 0 || !cluster.isSettled(region)) {

@@ -34,6 +34,8 @@ public final class PlacementOperator {
         SPLIT("split"),
         /** Two peers share a zone or a host, and another Store would avoid this. */
         SPREAD("spread by label"),
+        /** An application reads the Region, and its Store has no replica of it. */
+        READ_REPLICA("add read replica"),
         /** A Store has too many leaders. */
         BALANCE_LEADERS("balance leaders"),
         /** A Store has too many peers. */

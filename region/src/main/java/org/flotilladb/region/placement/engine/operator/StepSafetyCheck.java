@@ -67,6 +67,10 @@ public final class StepSafetyCheck {
         if (voters.size() > before && voters.size() > cluster.policy().replicas() + 1) {
             return "the Region now needs fewer voters";
         }
+        if (cluster.spareWitnesses(voters.values()) < Math.min(0, cluster.spareWitnesses(region.voters()))
+                && !onlyCorruptLeave(region, step)) {
+            return "too few of the voters would have rows";
+        }
         int live = 0;
         for (Peer peer : voters.values()) {
             // A quarantined peer is never live.

@@ -1,8 +1,10 @@
 package org.flotilladb.region.placement.engine.view;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.runtime.FailPoints;
 
@@ -108,7 +110,7 @@ public final class ClusterView {
     }
 
     public boolean acceptsLeaders(StoreView store) {
-        return store != null && store.state() == StoreState.STORE_UP && isConnected(store);
+        return store != null && store.state() == StoreState.STORE_UP && isConnected(store) && !store.isWitness();
     }
 
     /** Whether leaders are moved to this Store to balance the cluster. */
@@ -132,6 +134,43 @@ public final class ClusterView {
         return live >= quorum(voters);
     }
 
+    /** The most witnesses next to so many voters with rows. Each quorum must contain a voter with rows. */
+    private int maxWitnesses(int votersWithRows) {
+        return Math.max(0, Math.min(votersWithRows - 1, (policy.replicas() - 1) / 2));
+    }
+
+    public boolean isWitness(Peer peer) {
+        StoreView store = stores.get(peer.getStoreId());
+        return store != null && store.isWitness();
+    }
+
+    /** How many more witnesses may vote next to these voters. Negative if there are too many. */
+    public int spareWitnesses(Collection<Peer> voters) {
+        int witnesses = (int) voters.stream().filter(this::isWitness).count();
+        return maxWitnesses(voters.size() - witnesses) - witnesses;
+    }
+
+    /** Whether the Store may get a voter of the Region, in place of {@code leaving} unless this is null. */
+    public boolean mayVote(RegionView region, StoreView store, Peer leaving) {
+        Peer present = region.peerOn(store.id());
+        if (present != null) {
+            return isReadReplica(present) && isLive(region, present);
+        }
+        return !store.isWitness()
+                || spareWitnesses(region.voters().stream()
+                                .filter(peer -> !peer.equals(leaving))
+                                .toList())
+                        > 0;
+    }
+
+    /** Whether the peer is a learner for the reads of the application in its process. */
+    public boolean isReadReplica(Peer peer) {
+        StoreView store = stores.get(peer.getStoreId());
+        return peer.getRole() == PeerRole.LEARNER
+                && store != null
+                && store.last().getReadsLocally();
+    }
+
     public static int quorum(int voters) {
         return voters / 2 + 1;
     }
@@ -143,9 +182,14 @@ public final class ClusterView {
      */
     public int wantedVoters() {
         int able = 0;
+        int witnesses = 0;
         for (StoreView store : stores()) {
-            able += mayHavePeers(store) ? 1 : 0;
+            if (mayHavePeers(store)) {
+                able += store.isWitness() ? 0 : 1;
+                witnesses += store.isWitness() ? 1 : 0;
+            }
         }
+        able += Math.min(witnesses, maxWitnesses(able));
         int possible = Math.max(1, Math.min(policy.replicas(), able));
         return possible == 2 && policy.replicas() > 2 ? 1 : possible;
     }
@@ -160,12 +204,14 @@ public final class ClusterView {
 
     /** Whether the Region has the right number of voters, all of them respond, and no change is in progress. */
     public boolean isSettled(RegionView region) {
-        int peers = region.peers().size();
+        List<Peer> members =
+                region.peers().stream().filter(peer -> !isReadReplica(peer)).toList();
+        int peers = members.size();
         boolean enough = peers >= wantedVoters() && peers <= policy.replicas();
         if (region.leader() == null || region.joint() || !enough) {
             return false;
         }
-        for (Peer peer : region.peers()) {
+        for (Peer peer : members) {
             StoreView store = stores.get(peer.getStoreId());
             if (!region.voters().contains(peer) || !isLive(region, peer) || !mayHavePeers(store)) {
                 return false;

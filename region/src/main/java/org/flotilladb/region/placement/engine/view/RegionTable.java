@@ -33,6 +33,7 @@ public final class RegionTable {
     private int joined;
 
     private int leaderless;
+    private long sizeBytes;
 
     /** The peers and the load of one Store. */
     private static final class Load {
@@ -88,6 +89,7 @@ public final class RegionTable {
         joined += isJoined(byStart.lowerEntry(start), view) + isJoined(view, byStart.higherEntry(start));
         leaderless += view.leaderStoreId() == 0 ? 1 : 0;
         byId.put(view.id(), view);
+        sizeBytes += view.report().getSizeBytes();
         for (Peer peer : view.peers()) {
             Load load = byStore.computeIfAbsent(peer.getStoreId(), id -> new Load());
             load.regions.add(view.id());
@@ -108,6 +110,7 @@ public final class RegionTable {
         joined += isJoined(byStart.lowerEntry(start), byStart.higherEntry(start));
         leaderless -= view.leaderStoreId() == 0 ? 1 : 0;
         byId.remove(view.id());
+        sizeBytes -= view.report().getSizeBytes();
         if (view.leaderStoreId() != 0) {
             Load load = byStore.get(view.leaderStoreId());
             load.led.remove(view.id());
@@ -233,6 +236,11 @@ public final class RegionTable {
 
     public int size() {
         return byId.size();
+    }
+
+    /** The size of all Regions, with one replica of each. */
+    public long sizeBytes() {
+        return sizeBytes;
     }
 
     /** Whether the table covers the whole key space and knows all leaders. */

@@ -4,6 +4,7 @@ import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
+import org.flotilladb.proto.WitnessLabel;
 
 /** A Store: its record in the registry and its last heartbeat. */
 public final class StoreView {
@@ -90,5 +91,10 @@ public final class StoreView {
     @Override
     public String toString() {
         return name() + " " + state();
+    }
+
+    /** Whether the peers of the Store vote, but have no rows. */
+    public boolean isWitness() {
+        return WitnessLabel.isIn(store.getLabelsList());
     }
 }

@@ -1,12 +1,11 @@
-package org.flotilladb.region.store.replica;
+package org.flotilladb.region.store.mvcc;
 
 import java.util.Arrays;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.ReadRange;
-import org.flotilladb.region.store.mvcc.DroppedRange;
-import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /**
  * The dropped ranges that start in a Region and whose rows are not deleted yet. The index is incomplete: the Region's
@@ -22,7 +21,7 @@ public final class DroppedRangeIndex {
     private record Note(DroppedRange range, long notBeforeNs) {}
 
     /** Adds the range if an applied write drops one. */
-    void applied(KeyWrite write) {
+    public void applied(KeyWrite write) {
         if (write.getFamily() == Family.FAMILY_WRITE && !write.getDelete() && WriteRecord.isDrop(write.getValue())) {
             add(DroppedRange.of(write.getKey().toByteArray(), write.getValue().toByteArray()));
         }
@@ -37,9 +36,9 @@ public final class DroppedRangeIndex {
     }
 
     /** A range whose rows may be deleted now, or null. */
-    public DroppedRange next(PeerSafePoint safePoint, long nowNs) {
+    public DroppedRange next(LongPredicate allowsRemoval, long nowNs) {
         for (Note note : ranges.values()) {
-            if (note.notBeforeNs <= nowNs && safePoint.allowsRemoval(note.range.dropTs())) {
+            if (note.notBeforeNs <= nowNs && allowsRemoval.test(note.range.dropTs())) {
                 return note.range;
             }
         }
@@ -52,7 +51,7 @@ public final class DroppedRangeIndex {
     }
 
     /** Removes the entries of a range after its rows are deleted. */
-    void removed(ReadRange range) {
+    public void removed(ReadRange range) {
         ranges.tailMap(range.getStart().toByteArray(), true)
                 .headMap(range.getEnd().toByteArray(), false)
                 .clear();

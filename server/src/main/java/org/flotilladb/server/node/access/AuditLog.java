@@ -1,0 +1,41 @@
+package org.flotilladb.server.node.access;
+
+import org.flotilladb.proto.AuditRequest;
+import org.flotilladb.proto.AuditResponse;
+import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.PlacementResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The audit log of a node: logins, and the DDL statements and grants that clients report. Safe for use by many threads. */
+public final class AuditLog {
+    static final Logger LOG = LoggerFactory.getLogger("org.flotilladb.audit");
+    /** The longest name in H2. */
+    private static final int MAX_NAME_CHARS = 256;
+
+    private static final int MAX_STATEMENT_CHARS = 4096;
+
+    private AuditLog() {}
+
+    /** Logs the report of a client, and returns the response. */
+    public static Envelope write(AuditRequest event) {
+        LOG.info(
+                "Statement: user {}, database {}, {}: {}",
+                name(event.getUser()),
+                name(event.getDatabase()),
+                event.getSqlState().isEmpty() ? "done" : "failed with " + name(event.getSqlState()),
+                line(event.getStatement(), MAX_STATEMENT_CHARS));
+        return Envelope.newBuilder()
+                .setPlacementResponse(PlacementResponse.newBuilder().setAudit(AuditResponse.getDefaultInstance()))
+                .build();
+    }
+
+    static String name(String given) {
+        return line(given, MAX_NAME_CHARS);
+    }
+
+    /** Limits a text from a client, and removes characters that could forge lines of the log. */
+    private static String line(String given, int maxChars) {
+        return given.substring(0, Math.min(given.length(), maxChars)).replaceAll("\\p{Cntrl}", "?");
+    }
+}
