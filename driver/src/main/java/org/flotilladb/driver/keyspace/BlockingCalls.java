@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.ResponseWait;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
 import org.h2.message.DbException;
@@ -79,6 +80,7 @@ public final class BlockingCalls {
      * Otherwise the wait would block the shutdown.
      */
     static <T> T awaitOrShutdown(CompletableFuture<T> response) throws ExecutionException, InterruptedException {
+        ResponseWait.begin(response);
         while (true) {
             try {
                 return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);

@@ -50,7 +50,7 @@ public final class ClusterKeySpaces {
         if (operationTimeoutMs < 1) {
             throw new SQLException("OPERATION_TIMEOUT_MS must be above 0, it is " + operationTimeoutMs + ".", "08001");
         }
-        NettyThreads threads = new NettyThreads("flotilla-client", 1);
+        NettyThreads threads = NettyThreads.ofClient("flotilla-client");
         ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
         SystemClock clock = new SystemClock();
         ClientHandshake handshake = new ClientHandshake();

@@ -15,9 +15,20 @@ public final class NettyThreads implements AutoCloseable {
     private final HashedWheelTimer timer;
 
     public NettyThreads(String name, int threads) {
-        group = new MultiThreadIoEventLoopGroup(
-                threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory());
+        this(
+                name,
+                new MultiThreadIoEventLoopGroup(
+                        threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()));
+    }
+
+    private NettyThreads(String name, EventLoopGroup group) {
+        this.group = group;
         timer = new HashedWheelTimer(new DefaultThreadFactory(name + "-timer", true), TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** One event loop for a client whose threads wait with {@link org.flotilladb.proto.ResponseWait}. */
+    public static NettyThreads ofClient(String name) {
+        return new NettyThreads(name, new CallerDrivenLoop(new DefaultThreadFactory(name, true)));
     }
 
     EventLoopGroup group() {

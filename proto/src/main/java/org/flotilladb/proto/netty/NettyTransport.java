@@ -61,7 +61,11 @@ public final class NettyTransport implements MessageTransport {
         NodeConnection connection = connection(address);
         try {
             connection.register(pending, timeoutMs);
-            connection.submit(pending);
+            if (threads.group() instanceof CallerDrivenLoop loop) {
+                loop.send(() -> connection.submit(pending));
+            } else {
+                connection.submit(pending);
+            }
         } catch (VirtualMachineError e) {
             // The caller may be a timer, which could pass this on to no thread that waits.
             connection.fail(pending.id, NO_MEMORY);
