@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.server.cli.bench.BenchmarkRunner;
 import org.flotilladb.server.cli.bench.BenchmarkWorkload;
+import org.flotilladb.server.cli.bench.ComparisonRunner;
 import org.flotilladb.server.cli.bench.StartupBenchmark;
 import org.flotilladb.server.cli.common.UsageException;
 import picocli.CommandLine.Command;
@@ -51,8 +52,8 @@ final class BenchCommand implements Callable<Integer> {
             defaultValue = "point-read,point-update,insert,tpcb",
             converter = WorkloadName.class,
             paramLabel = "NAME",
-            description = "Which workloads (default: ${DEFAULT-VALUE}); there are commit-one-region and"
-                    + " commit-two-regions as well.")
+            description = "Which workloads (default: ${DEFAULT-VALUE}); the others are range, index-read, count,"
+                    + " hot-row, transfer, import, commit-one-region and commit-two-regions.")
     private List<BenchmarkWorkload> workloads;
 
     @Option(
@@ -110,6 +111,13 @@ final class BenchCommand implements Callable<Integer> {
             description = "With --startup: how many fresh JVMs (default: ${DEFAULT-VALUE}).")
     private int runs;
 
+    @Option(
+            names = "--against",
+            paramLabel = "URL",
+            description = "Compare with a second database in three alternating rounds. --driver applies to this one,"
+                    + " and --warmup ends early when the JIT compilers are quiet.")
+    private String against;
+
     @Mixin
     private ConnectionOptions connections;
 
@@ -130,7 +138,13 @@ final class BenchCommand implements Callable<Integer> {
         require(clients.stream().allMatch(n -> n >= 1 && n <= 10_000), "--clients wants numbers from 1 to 10000");
         BenchmarkRunner.Options options = new BenchmarkRunner.Options(
                 url, workloads, clients, rows, branches, warmUpSeconds, seconds, seed, pids, json);
-        new BenchmarkRunner(options, () -> connections.open(url)).run(System.out, System.err);
+        if (against == null) {
+            new BenchmarkRunner(options, () -> connections.open(url)).run(System.out, System.err);
+        } else {
+            require(!json && !against.equals(url), "--against wants another database, and prints no JSON");
+            new ComparisonRunner(options)
+                    .run(() -> connections.openWithOwnDriver(url), () -> connections.open(against), System.out);
+        }
         return 0;
     }
 

@@ -182,6 +182,11 @@ final class ConnectionOptions {
         return open(url, new Properties());
     }
 
+    /** Ignores {@code --driver}. */
+    Connection openWithOwnDriver(String url) throws SQLException {
+        return DriverManager.getConnection(url, login());
+    }
+
     private Connection open(String url, Properties properties) throws SQLException {
         properties.putAll(login());
         Driver chosen = driver();

@@ -1,12 +1,13 @@
 package org.flotilladb.server.node;
 
+import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import org.flotilladb.driver.jdbc.DriverVersion;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.region.store.Store;
 
 /** Builds the status of a node and its process. */
-final class ProcessStatus {
+public final class ProcessStatus {
     private ProcessStatus() {}
 
     static NodeStatusResponse of(Store store) {
@@ -19,6 +20,7 @@ final class ProcessStatus {
         return NodeStatusResponse.newBuilder()
                 .setStoreId(store.storeId())
                 .setProcessCpuMs(cpuMs)
+                .setCompilerMs(compilerMs())
                 .setPid(ProcessHandle.current().pid())
                 .setRegions(regions[0])
                 .setLeaders(regions[1])
@@ -42,5 +44,13 @@ final class ProcessStatus {
                 .setVersion(DriverVersion.VERSION)
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();
+    }
+
+    /** How long the JIT compilers of this process have worked; 0 if the JVM does not report it. */
+    public static long compilerMs() {
+        CompilationMXBean compiler = ManagementFactory.getCompilationMXBean();
+        return compiler != null && compiler.isCompilationTimeMonitoringSupported()
+                ? compiler.getTotalCompilationTime()
+                : 0;
     }
 }

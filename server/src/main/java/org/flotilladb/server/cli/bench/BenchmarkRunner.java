@@ -79,6 +79,7 @@ public final class BenchmarkRunner {
                     }
                 }
             }
+            BenchmarkSchema.checkSums(keeper, options.workloads());
             if (options.json()) {
                 out.println("{\"url\":" + quote(options.url()) + ",\"driver\":" + quote(product) + ",\"machine\":"
                         + quote(machine()) + ",\"rows\":" + options.rows() + ",\"seed\":" + options.seed()
@@ -115,7 +116,7 @@ public final class BenchmarkRunner {
         };
     }
 
-    private static String machine() {
+    static String machine() {
         return OffsetDateTime.now().truncatedTo(ChronoUnit.SECONDS) + ", "
                 + Runtime.getRuntime().availableProcessors() + " processors, " + System.getProperty("os.name") + " "
                 + System.getProperty("os.arch") + ", Java " + Runtime.version();

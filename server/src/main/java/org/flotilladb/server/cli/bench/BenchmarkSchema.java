@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /** Creates and fills the tables of the benchmark. The SQL is standard, so that other databases accept it. */
@@ -17,8 +18,17 @@ final class BenchmarkSchema {
     private static final String FILLER = "the quick brown fox jumps over the lazy dog and comes back at dusk ";
 
     /** Workloads on bench_items. */
-    private static final Set<BenchmarkWorkload> ITEMS =
-            EnumSet.of(BenchmarkWorkload.POINT_READ, BenchmarkWorkload.POINT_UPDATE, BenchmarkWorkload.INSERT);
+    private static final Set<BenchmarkWorkload> ITEMS = EnumSet.of(
+            BenchmarkWorkload.POINT_READ,
+            BenchmarkWorkload.POINT_UPDATE,
+            BenchmarkWorkload.INSERT,
+            BenchmarkWorkload.RANGE,
+            BenchmarkWorkload.INDEX_READ,
+            BenchmarkWorkload.HOT_ROW,
+            BenchmarkWorkload.IMPORT);
+    /** Workloads on bench_accounts and the other tables of TPC-B. */
+    private static final Set<BenchmarkWorkload> BANK =
+            EnumSet.of(BenchmarkWorkload.TPCB, BenchmarkWorkload.TRANSFER, BenchmarkWorkload.COUNT);
 
     /** Workloads on bench_halves. */
     private static final Set<BenchmarkWorkload> HALVES =
@@ -38,6 +48,7 @@ final class BenchmarkSchema {
             dropIfThere(connection, "bench_" + table);
         }
         boolean items = workloads.stream().anyMatch(ITEMS::contains);
+        boolean bank = workloads.stream().anyMatch(BANK::contains);
         boolean halves = workloads.stream().anyMatch(HALVES::contains);
         connection.setAutoCommit(true);
         try (Statement statement = connection.createStatement()) {
@@ -53,7 +64,7 @@ final class BenchmarkSchema {
                     statement.execute("CALL FLOTILLA_SPLIT('BENCH_HALVES', " + rows / 2 + ")");
                 }
             }
-            if (workloads.contains(BenchmarkWorkload.TPCB)) {
+            if (bank) {
                 for (String table : new String[] {"branches", "tellers", "accounts"}) {
                     statement.execute("CREATE TABLE bench_" + table + " (id INT NOT NULL PRIMARY KEY,"
                             + " branch_id INT NOT NULL, balance BIGINT NOT NULL, filler VARCHAR(100) NOT NULL)");
@@ -64,15 +75,41 @@ final class BenchmarkSchema {
             }
         }
         if (items) {
-            fill(connection, "items", rows, Math.max(1, rows / 10));
+            fill(connection, "items", rows, groups(rows));
         }
         if (halves) {
-            fill(connection, "halves", rows, Math.max(1, rows / 10));
+            fill(connection, "halves", rows, groups(rows));
         }
-        if (workloads.contains(BenchmarkWorkload.TPCB)) {
+        if (bank) {
             fill(connection, "branches", branches, branches);
             fill(connection, "tellers", branches * TELLERS_PER_BRANCH, branches);
             fill(connection, "accounts", rows, branches);
+        }
+    }
+
+    static int groups(int rows) {
+        return Math.max(1, rows / 10);
+    }
+
+    /** Throws if the workloads have lost or repeated an update: each table must sum up to the amounts of the history. */
+    static void checkSums(Connection connection, List<BenchmarkWorkload> workloads) throws SQLException {
+        if (workloads.stream().noneMatch(BANK::contains)) {
+            return;
+        }
+        long expected = sum(connection, "CAST(amount AS BIGINT)", "history");
+        for (String table : List.of("accounts", "tellers", "branches")) {
+            long found = sum(connection, "balance", table);
+            if (found != expected) {
+                throw new SQLException("the sum of bench_" + table + " is " + found + ", but that of bench_history is "
+                        + expected + ": the database has lost or repeated an update");
+            }
+        }
+    }
+
+    private static long sum(Connection connection, String column, String table) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT SUM(" + column + ") FROM bench_" + table)) {
+            return rows.next() ? rows.getLong(1) : 0;
         }
     }
 

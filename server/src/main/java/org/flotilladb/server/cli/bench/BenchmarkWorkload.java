@@ -31,6 +31,56 @@ public enum BenchmarkWorkload {
         }
     },
 
+    /** 100 consecutive rows by primary key, autocommit. */
+    RANGE {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(true);
+            PreparedStatement select =
+                    connection.prepareStatement("SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?");
+            int rows = Math.min(100, size.rows());
+            return () -> {
+                int first = random.nextInt(size.rows() - rows + 1);
+                select.setInt(1, first);
+                select.setInt(2, first + rows);
+                expect(rows, read(select));
+            };
+        }
+    },
+    /** About 10 rows by a secondary index, autocommit. */
+    INDEX_READ {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(true);
+            PreparedStatement select = connection.prepareStatement("SELECT val, txt FROM bench_items WHERE grp = ?");
+            return () -> {
+                select.setInt(1, random.nextInt(BenchmarkSchema.groups(size.rows())));
+                expectOne(Math.min(1, read(select)));
+            };
+        }
+    },
+    /** COUNT and SUM over all accounts, autocommit. */
+    COUNT {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(true);
+            PreparedStatement select = connection.prepareStatement("SELECT COUNT(*), SUM(balance) FROM bench_accounts");
+            return () -> {
+                try (ResultSet rows = select.executeQuery()) {
+                    expect(size.rows(), rows.next() ? rows.getInt(1) : 0);
+                }
+            };
+        }
+    },
+    /** All clients increment the same row, autocommit. */
+    HOT_ROW {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(true);
+            PreparedStatement update = connection.prepareStatement("UPDATE bench_items SET val = val + 1 WHERE id = 0");
+            return () -> expectOne(update.executeUpdate());
+        }
+    },
     /** One column of one row by primary key, autocommit. */
     POINT_UPDATE {
         @Override
@@ -52,16 +102,43 @@ public enum BenchmarkWorkload {
             connection.setAutoCommit(true);
             PreparedStatement insert = connection.prepareStatement("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
             return () -> {
-                long id = size.nextId().getAndIncrement();
-                insert.setInt(1, Math.toIntExact(id));
-                insert.setInt(2, random.nextInt(size.rows()));
-                insert.setInt(3, random.nextInt());
-                insert.setString(4, BenchmarkSchema.text(id));
+                setNewRow(insert, size, random);
                 expectOne(insert.executeUpdate());
             };
         }
     },
-
+    /** One transaction that inserts 1,000 such rows as a batch. */
+    IMPORT {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(false);
+            PreparedStatement insert = connection.prepareStatement("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
+            return () -> {
+                for (int i = 0; i < 1000; i++) {
+                    setNewRow(insert, size, random);
+                    insert.addBatch();
+                }
+                insert.executeBatch();
+                connection.commit();
+            };
+        }
+    },
+    /** One transaction that moves an amount between two accounts. It updates the lower one first, so there is no deadlock. */
+    TRANSFER {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(false);
+            PreparedStatement account = connection.prepareStatement(addTo("accounts"));
+            return () -> {
+                int one = random.nextInt(size.rows());
+                int other = random.nextInt(size.rows());
+                int amount = random.nextInt(-5000, 5001);
+                add(account, amount, Math.min(one, other));
+                add(account, -amount, Math.max(one, other));
+                connection.commit();
+            };
+        }
+    },
     /** One statement that updates two rows in the first half of a table, which is one Region. Autocommit. */
     COMMIT_ONE_REGION {
         @Override
@@ -126,6 +203,26 @@ public enum BenchmarkWorkload {
     /** The name on the command line and in reports. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** New rows get groups of their own, so that an index read always returns the same number of rows. */
+    private static void setNewRow(PreparedStatement insert, Size size, SplittableRandom random) throws SQLException {
+        long id = size.nextId().getAndIncrement();
+        insert.setInt(1, Math.toIntExact(id));
+        insert.setInt(2, -1 - random.nextInt(size.rows()));
+        insert.setInt(3, random.nextInt());
+        insert.setString(4, BenchmarkSchema.text(id));
+    }
+
+    /** Reads all rows of a query, and returns their number. */
+    private static int read(PreparedStatement select) throws SQLException {
+        int count = 0;
+        try (ResultSet rows = select.executeQuery()) {
+            while (rows.next() && rows.getString(2) != null) {
+                count++;
+            }
+        }
+        return count;
     }
 
     private static Client updateTwo(Connection connection, Supplier<int[]> ids) throws SQLException {

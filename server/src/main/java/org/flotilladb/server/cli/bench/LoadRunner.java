@@ -29,7 +29,7 @@ public final class LoadRunner {
     private final BenchmarkWorkload.Size size;
     private final long warmUpNs;
     private final long measureNs;
-    private final long seed;
+    private long seed;
 
     /** @param nodes the counters of the nodes; null if the database has none */
     LoadRunner(
@@ -73,10 +73,11 @@ public final class LoadRunner {
         Phase phase = new Phase(processorTime.sample(), nodes == null ? null : nodes.sample());
         CyclicBarrier start = new CyclicBarrier(connections.size(), phase::begin);
         List<Callable<Histogram>> loops = new ArrayList<>();
-        long salt = seed;
+
         for (Connection connection : connections) {
-            salt += 7919;
-            BenchmarkWorkload.Client client = workload.client(connection, size, new SplittableRandom(salt));
+            // Each phase has other keys. Repeated keys would all be in the caches.
+            seed += 7919;
+            BenchmarkWorkload.Client client = workload.client(connection, size, new SplittableRandom(seed));
             loops.add(() -> {
                 start.await();
                 return phase.loop(client, connection, durationNs);

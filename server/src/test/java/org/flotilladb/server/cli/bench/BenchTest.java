@@ -46,6 +46,32 @@ class BenchTest {
     }
 
     @Test
+    void comparisonPrintsRatiosAndDetectsLostUpdates() throws Exception {
+        List<BenchmarkWorkload> workloads = List.of(BenchmarkWorkload.TRANSFER);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (Connection keeper = DriverManager.getConnection(URL);
+                Statement statement = keeper.createStatement()) {
+            new ComparisonRunner(options(workloads, false))
+                    .run(
+                            () -> DriverManager.getConnection("jdbc:flotilla:mem:compared"),
+                            () -> DriverManager.getConnection(URL),
+                            new PrintStream(out, true, StandardCharsets.UTF_8));
+            String table = out.toString(StandardCharsets.UTF_8);
+            assertEquals(
+                    2,
+                    table.lines()
+                            .filter(line -> line.matches("\\| transfer .* \\d+\\.\\d\\d \\|"))
+                            .count(),
+                    table);
+
+            statement.execute("UPDATE bench_accounts SET balance = balance + 1 WHERE id = 0");
+            assertTrue(assertThrows(SQLException.class, () -> BenchmarkSchema.checkSums(keeper, workloads))
+                    .getMessage()
+                    .contains("lost or repeated"));
+        }
+    }
+
+    @Test
     void clientErrorEndsRun() throws Exception {
         try (Connection keeper = DriverManager.getConnection(URL)) {
             BenchmarkSchema.load(keeper, java.util.EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1);

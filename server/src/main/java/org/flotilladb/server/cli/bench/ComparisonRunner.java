@@ -1,0 +1,112 @@
+package org.flotilladb.server.cli.bench;
+
+import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
+import org.flotilladb.server.node.ProcessStatus;
+
+/**
+ * Measures two databases in turn, and prints their speeds and ratios as a Markdown table. The speed of a machine changes
+ * within minutes, so only measurements that follow each other are compared. The command {@code bench --against} uses it.
+ */
+public final class ComparisonRunner {
+    private static final int ROUNDS = 3;
+    /** The JIT compilers are quiet when together they work for less than this part of the time. */
+    private static final double QUIET_SHARE = 0.1;
+
+    private final BenchmarkRunner.Options options;
+
+    /** @param options their warm-up is the longest one for each measurement */
+    public ComparisonRunner(BenchmarkRunner.Options options) {
+        this.options = options;
+    }
+
+    public void run(ConnectionSource measured, ConnectionSource against, PrintStream out)
+            throws SQLException, InterruptedException {
+        try (Connection first = measured.open();
+                Connection second = against.open()) {
+            LoadRunner one = load(measured, first);
+            LoadRunner other = load(against, second);
+            out.println(BenchmarkRunner.machine() + ", " + options.rows() + " rows\n");
+            out.println(
+                    "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |");
+            for (BenchmarkWorkload workload : options.workloads()) {
+                for (int clients : options.clients()) {
+                    warmUp(one, first, workload, clients);
+                    warmUp(other, second, workload, clients);
+                    out.println(compare(one, other, workload, clients));
+                }
+            }
+            BenchmarkSchema.checkSums(first, options.workloads());
+            BenchmarkSchema.checkSums(second, options.workloads());
+        }
+    }
+
+    private LoadRunner load(ConnectionSource source, Connection connection) throws SQLException {
+        BenchmarkSchema.load(connection, EnumSet.copyOf(options.workloads()), options.rows(), options.branches());
+        BenchmarkWorkload.Size size =
+                new BenchmarkWorkload.Size(options.rows(), options.branches(), new AtomicLong(options.rows()));
+        // New connections need a moment, for example to prepare their statements.
+        return new LoadRunner(
+                source,
+                new ProcessorTime(List.of(), null),
+                null,
+                size,
+                options.seconds() / 5,
+                options.seconds(),
+                options.seed());
+    }
+
+    private void warmUp(LoadRunner runner, Connection connection, BenchmarkWorkload workload, int clients)
+            throws SQLException, InterruptedException {
+        for (double seconds = 0; seconds < options.warmUpSeconds(); seconds += options.seconds()) {
+            long beforeMs = compilerMs(connection);
+            runner.run(workload, clients);
+            if (compilerMs(connection) - beforeMs < QUIET_SHARE * options.seconds() * 1000) {
+                return;
+            }
+        }
+    }
+
+    /** The time of the JIT compilers in this process and in the nodes of a cluster. */
+    private static long compilerMs(Connection connection) throws SQLException {
+        long ownMs = ProcessStatus.compilerMs();
+        if (!connection.getMetaData().getURL().startsWith("jdbc:flotilla://")) {
+            return ownMs;
+        }
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(
+                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
+            return ownMs + (rows.next() ? rows.getLong(1) : 0);
+        }
+    }
+
+    private static String compare(LoadRunner one, LoadRunner other, BenchmarkWorkload workload, int clients)
+            throws SQLException, InterruptedException {
+        double[] first = new double[ROUNDS];
+        double[] second = new double[ROUNDS];
+        for (int round = 0; round < ROUNDS; round++) {
+            first[round] = one.run(workload, clients).perSecond();
+            second[round] = other.run(workload, clients).perSecond();
+        }
+        return String.format(
+                Locale.ROOT,
+                "| %s | %d | %,.0f | %,.0f | %.2f |",
+                workload.label(),
+                clients,
+                median(first),
+                median(second),
+                median(first) / median(second));
+    }
+
+    private static double median(double[] values) {
+        return Arrays.stream(values).sorted().toArray()[values.length / 2];
+    }
+}
