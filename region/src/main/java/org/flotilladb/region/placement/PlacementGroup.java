@@ -230,6 +230,11 @@ public final class PlacementGroup implements StateMachine {
         return timestamps.tryAllocate();
     }
 
+    /** Like {@link #tryTimestamp}, for a request. Returns null if the loop must handle it. */
+    public PlacementResponse tryTimestamps(int count) {
+        return timestamps.tryAnswer(count);
+    }
+
     /** The catalog epoch in the state that this peer has applied. */
     public long catalogEpoch() {
         return state.catalogEpoch();

@@ -47,7 +47,7 @@ final class StoreRegistry {
     private final ConcurrentSkipListSet<Long> removed = new ConcurrentSkipListSet<>();
     private final List<String> nodeAddresses;
     private ClusterInit init = ClusterInit.getDefaultInstance();
-    private long version = 1;
+    private volatile long version = 1;
 
     /**
      * @param nodeAddresses the current addresses of the initial members, for Stores that have not reported their
@@ -144,7 +144,8 @@ final class StoreRegistry {
         }
         put(record);
         batch.put(Family.META, key(record.getId()), record.toByteArray());
-        version++;
+        long raised = version + 1;
+        version = raised;
         batch.put(Family.META, VERSION, ByteBuffer.allocate(8).putLong(version).array());
         if (records.size() > MAX_RECORDS) {
             forgetOne(batch);
@@ -164,7 +165,7 @@ final class StoreRegistry {
         }
     }
 
-    /** Increases with each change. */
+    /** Increases with each change. Thread-safe. */
     long version() {
         return version;
     }

@@ -14,7 +14,7 @@ import org.flotilladb.region.runtime.Clock;
 
 /**
  * Handles requests for timestamps. It extends the bound of the {@link TimestampOracle} in time, and queues requests
- * that exceed the bound. Only the event loop uses it, except for {@link #tryAllocate}.
+ * that exceed the bound. Only the event loop uses it, except for {@link #tryAllocate} and {@link #tryAnswer}.
  */
 final class TimestampService {
     private static final int MAX_WAITING = 10_000;
@@ -54,6 +54,17 @@ final class TimestampService {
      */
     long tryAllocate() {
         return oracle.tryAllocate(1);
+    }
+
+    /** Like {@link #tryAllocate}, for a request. Returns null if the loop must handle it. Thread-safe. */
+    PlacementResponse tryAnswer(int wanted) {
+        int count = limited(wanted);
+        long first = oracle.tryAllocate(count);
+        return first > 0 ? response(first, count) : null;
+    }
+
+    private static int limited(int wanted) {
+        return Math.max(1, Math.min(wanted, MAX_AT_ONCE));
     }
 
     /** The current time as a timestamp. */
@@ -118,7 +129,7 @@ final class TimestampService {
 
     /** Allocates a range of timestamps. The response is sent immediately, or when the bound is extended. */
     void handle(int wanted, Consumer<PlacementResponse> response) {
-        int count = Math.max(1, Math.min(wanted, MAX_AT_ONCE));
+        int count = limited(wanted);
         long first = oracle.tryAllocate(count);
         if (first > 0) {
             response.accept(response(first, count));

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.Envelope;
@@ -11,11 +12,14 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.RaftInvariantException;
+import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.cluster.TimestampLimit;
 import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.command.NewestRequests;
+import org.flotilladb.region.store.command.TimestampRequests;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounters;
@@ -26,11 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes requests to the loop. Each request receives exactly one response: from its Region, or an error that states why
+ * Answers reads and requests for timestamps on the calling thread if it can, and passes all other requests to the loop.
+ * Each request receives exactly one response: from its Region, or an error that states why
  * it was not processed.
  */
 final class RequestDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
+
+    /** One of so many reads outside the loop is reported to it, so that a busy Region can choose its split key. */
+    private static final int SAMPLED_READS = 32;
 
     private final EventLoop loop;
     private final int maxQueued;
@@ -38,16 +46,13 @@ final class RequestDispatcher {
     private final ReplicaRegistry regions;
     private final LocalReader reader;
     private final NewestRequests newest;
+    private final TimestampRequests reads;
+    private final AtomicInteger directReads = new AtomicInteger();
     private final Consumer<RegionPeer> touch;
-    private final Placement placement;
+    private final PlacementHost placement;
     private final TimestampLimit limit;
     private final StoreCounters counters;
     private final Supplier<String> whyStopped;
-
-    /** Processes requests to the Placement Driver's peer, in the loop. */
-    interface Placement {
-        void handle(PlacementRequest request, Consumer<PlacementResponse> answer);
-    }
 
     /**
      * @param touch marks a peer that has work for the next round; called in the loop
@@ -61,7 +66,7 @@ final class RequestDispatcher {
             LocalReader reader,
             NewestRequests newest,
             Consumer<RegionPeer> touch,
-            Placement placement,
+            PlacementHost placement,
             TimestampLimit limit,
             StoreCounters counters,
             Supplier<String> whyStopped) {
@@ -71,6 +76,7 @@ final class RequestDispatcher {
         this.regions = regions;
         this.reader = reader;
         this.newest = newest;
+        this.reads = new TimestampRequests(reader);
         this.touch = touch;
         this.placement = placement;
         this.limit = limit;
@@ -119,6 +125,9 @@ final class RequestDispatcher {
             newest.answer(request.getReadNewest(), answer);
             return;
         }
+        if (answersDirectly(request, answer)) {
+            return;
+        }
         long arrivedNs = clock.nanoTime();
         reader.prefetch(request);
         loop.submit(() -> {
@@ -146,10 +155,36 @@ final class RequestDispatcher {
         });
     }
 
+    private boolean answersDirectly(RegionRequest request, Consumer<RegionResponse> answer) {
+        RegionResponse response =
+                TimestampRequests.isRead(request) && limit.isKnownToAllow(request) ? reads.tryAnswer(request) : null;
+        if (response == null) {
+            return false;
+        }
+        answer.accept(response);
+        if (directReads.incrementAndGet() % SAMPLED_READS == 0) {
+            loop.submit(() -> {
+                RegionPeer peer = regions.get(request.getContext().getRegionId());
+                if (peer != null) {
+                    peer.load().sampled(TimestampRequests.keyOf(request));
+                }
+            });
+        }
+        return true;
+    }
+
     void place(PlacementRequest request, Consumer<PlacementResponse> answer) {
         String stopped = whyStopped.get();
         if (stopped != null || loop.queued() >= maxQueued) {
             answer.accept(notReady(stopped != null ? stopped : tooMany()));
+            return;
+        }
+        PlacementGroup group = request.hasTimestamp() ? placement.group() : null;
+        PlacementResponse timestamps = group == null
+                ? null
+                : group.tryTimestamps(request.getTimestamp().getCount());
+        if (timestamps != null) {
+            answer.accept(timestamps);
             return;
         }
         loop.submit(() -> {

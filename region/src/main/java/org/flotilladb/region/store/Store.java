@@ -20,6 +20,7 @@ import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.RaftGroup;
+import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.ClosedIndexes;
 import org.flotilladb.region.runtime.KvStore;
@@ -182,7 +183,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 reader,
                 new NewestRequests(newest),
                 peer -> touch(peer.group()),
-                placement::handle,
+                placement,
                 cluster.timestamps(),
                 counters,
                 stop::reason);
@@ -365,7 +366,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     @Override
     public long tryTimestamp() {
-        return stop.isRunning() ? placement.tryTimestamp() : -1;
+        PlacementGroup group = placement.group();
+        return stop.isRunning() && group != null ? group.tryTimestamp() : -1;
     }
 
     @Override

@@ -22,6 +22,7 @@ import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusResponse;
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
@@ -73,6 +74,8 @@ import org.slf4j.LoggerFactory;
 public final class ServerNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerNode.class);
 
+    private static final int SHORT_READ_ROWS = 256;
+
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final DataDirectory directory;
     private final NettyThreads threads;
@@ -92,6 +95,9 @@ public final class ServerNode implements AutoCloseable {
     private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
     private final Store store;
+    /** Runs long reads, which would delay the other connections of a network thread. */
+    private final ThreadScheduler scans;
+
     private final CorruptionRestart healing;
     private final MissingNodes missing;
     private final FoundingMonitor founding;
@@ -144,6 +150,7 @@ public final class ServerNode implements AutoCloseable {
             }
             ThreadScheduler scheduler = keep(new ThreadScheduler("flotilla-store", 1));
             ThreadScheduler background = keep(new ThreadScheduler("flotilla-background", 1));
+            scans = keep(new ThreadScheduler("flotilla-scan", limits.networkThreads()));
             if (directory.storeId() != 0) {
                 ClusterRecord.adopt(data, directory.storeId());
             } else if (ClusterRecord.read(data) == null) {
@@ -188,7 +195,7 @@ public final class ServerNode implements AutoCloseable {
                     cause -> fatal.accept("The node stops: " + cause.getMessage()));
             keep(store::closeAndWait);
             policy.serves(store);
-            keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests()));
+            keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests(true)));
             store.start();
             missing = new MissingNodes(transport, () -> others(own, data));
             founding = keep(FoundingMonitor.watch(scheduler, this::hasCluster, missing, notice));
@@ -442,7 +449,7 @@ public final class ServerNode implements AutoCloseable {
 
     /** Returns the handler of requests from clients in this process. */
     MessageHandler requests() {
-        return new Requests();
+        return new Requests(false);
     }
 
     /** Returns the local reads and timestamps that run on the caller's thread. */
@@ -472,6 +479,12 @@ public final class ServerNode implements AutoCloseable {
 
     /** Passes messages and requests to the Store, and answers requests for the status of the node. */
     private final class Requests implements MessageHandler {
+        private final boolean isOfNetwork;
+
+        Requests(boolean isOfNetwork) {
+            this.isOfNetwork = isOfNetwork;
+        }
+
         @Override
         public void onMessage(Envelope message) {
             store.onMessage(message);
@@ -489,10 +502,17 @@ public final class ServerNode implements AutoCloseable {
                         Envelope.newBuilder().setStatusResponse(status()).build());
             } else if (request.getPlacementRequest().hasAudit()) {
                 responder.respond(AuditLog.write(request.getPlacementRequest().getAudit()));
+            } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {
+                scans.execute(() -> store.onRequest(request, responder));
             } else {
                 store.onRequest(request, responder);
             }
         }
+    }
+
+    private static boolean isLongRead(RegionRequest request) {
+        return request.getScan().getLimit() > SHORT_READ_ROWS
+                || request.getBatchGet().getKeysCount() > SHORT_READ_ROWS;
     }
 
     static long hash(List<String> peers) {

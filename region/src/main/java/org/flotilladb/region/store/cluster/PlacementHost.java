@@ -273,10 +273,10 @@ public final class PlacementHost {
         return here.raft.node().isLeader() ? "" : addressOf(here.raft.node().leader());
     }
 
-    /** Any thread. */
-    public long tryTimestamp() {
+    /** The peer on this node, or null. Other threads than the loop may request only timestamps from it. */
+    public PlacementGroup group() {
         Hosted here = hosted;
-        return here == null ? -1 : here.placement.tryTimestamp();
+        return here == null ? null : here.placement;
     }
 
     /** Any thread. */

@@ -14,7 +14,7 @@ import org.flotilladb.region.store.mvcc.TimestampFormat;
  *
  * <p>If a timestamp may be valid, the limit requests a fresh one from the Placement Driver, and the client retries.
  * While the Placement Driver does not respond, the limit assumes that time has passed at the maximum rate. Used by the
- * loop only.
+ * loop only, except for {@link #isKnownToAllow}.
  */
 public final class TimestampLimit {
     private static final long MS = 1_000_000L;
@@ -31,7 +31,7 @@ public final class TimestampLimit {
 
     private final Clock clock;
     private final Consumer<LongConsumer> ask;
-    private long knownMs;
+    private volatile long knownMs;
     private long knownAtNs;
     private boolean asked;
     private long askedAtNs;
@@ -72,6 +72,12 @@ public final class TimestampLimit {
         refresh(nowNs);
         boolean isUnresponsive = asked && nowNs - unansweredSinceNs > TIMEOUT_NS;
         return newest >= 0 && isWithin(newest, isUnresponsive ? nowNs - knownAtNs : 0);
+    }
+
+    /** Whether the request is allowed even if no time has passed since the last known timestamp. Any thread. */
+    public boolean isKnownToAllow(RegionRequest request) {
+        long newest = newest(request);
+        return newest >= 0 && isWithin(newest, 0);
     }
 
     private boolean isWithin(long timestamp, long elapsedNs) {

@@ -216,13 +216,14 @@ public final class MvccReader {
             int steps = 0;
             while (more && MvccKeys.sameKey(at, prefixLength, writes.key())) {
                 long ts = MvccKeys.commitTs(writes.key());
-                if (ts <= readTs && !WriteRecord.isLock(writes.value())) {
-                    return WriteRecord.isDelete(writes.value()) ? null : writes.value();
+                // Each call of value() copies the record out of RocksDB.
+                byte[] record = ts <= readTs ? writes.value() : null;
+                if (record != null && !WriteRecord.isLock(record)) {
+                    return WriteRecord.isDelete(record) ? null : record;
                 }
                 if (++steps % 4 == 0) {
                     byte[] to = Arrays.copyOf(at, prefixLength + MvccKeys.SUFFIX_BYTES);
-                    MvccKeys.putLong(
-                            to, prefixLength, ~(ts > readTs ? readTs : WriteRecord.changedTs(writes.value(), ts)));
+                    MvccKeys.putLong(to, prefixLength, ~(record == null ? readTs : WriteRecord.changedTs(record, ts)));
                     more = writes.seek(to);
                 } else {
                     more = writes.next();

@@ -194,6 +194,13 @@ public final class RegionLoad {
         }
     }
 
+    /** Adds the key of a read that is counted already, and that stands for many. */
+    public void sampled(ByteString key) {
+        for (int i = 0; i < SAMPLED_OF; i++) {
+            sample(key);
+        }
+    }
+
     private void read(int keys, ByteString key) {
         readRequests += keys;
         sample(key);
