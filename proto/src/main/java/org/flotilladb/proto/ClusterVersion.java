@@ -15,6 +15,9 @@ public final class ClusterVersion {
     /** Reads from replicas that do not lead their Region. */
     public static final int REPLICA_READS = 1;
 
+    /** Lock requests that replace a read. */
+    public static final int LOCKING_READS = 1;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 1;
 

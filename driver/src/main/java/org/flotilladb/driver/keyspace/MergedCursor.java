@@ -2,6 +2,7 @@ package org.flotilladb.driver.keyspace;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.buffer.BufferCursor;
@@ -15,6 +16,9 @@ import org.flotilladb.region.runtime.LocalReads.Page;
  */
 final class MergedCursor implements KeyCursor {
     private static final int FIRST_PAGE_ROWS = 32;
+    /** A request costs as much as a hundred rows. */
+    private static final int FIRST_REMOTE_PAGE_ROWS = 128;
+
     private static final int MAX_PAGE_ROWS = 2048;
     private static final int MAX_PAGE_BYTES = 1 << 20;
 
@@ -30,6 +34,9 @@ final class MergedCursor implements KeyCursor {
     private int pageAt;
     private int pageRows;
     private boolean ended;
+    /** The next page, if it was requested ahead. */
+    private CompletableFuture<Page> ahead;
+
     private byte[] key;
     private byte[] value;
 
@@ -46,7 +53,8 @@ final class MergedCursor implements KeyCursor {
         this.start = start;
         this.end = end;
         this.reverse = reverse;
-        this.pageRows = limitHint > 0 ? Math.min(limitHint, MAX_PAGE_ROWS) : FIRST_PAGE_ROWS;
+        int firstRows = transaction.client().hasLocalNode() ? FIRST_PAGE_ROWS : FIRST_REMOTE_PAGE_ROWS;
+        this.pageRows = limitHint > 0 ? Math.min(limitHint, MAX_PAGE_ROWS) : firstRows;
         this.own = own(transaction.buffer(), start, end, reverse, savepoint);
     }
 
@@ -95,9 +103,12 @@ final class MergedCursor implements KeyCursor {
             if (ended) {
                 return null;
             }
-            Page next = transaction.tryScan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
-            if (next == Page.NOT_SERVED) {
-                next = BlockingCalls.await(transaction.scan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs));
+            Page next = ahead != null
+                    ? Page.NOT_SERVED
+                    : transaction.tryScan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
+            boolean isRemote = next == Page.NOT_SERVED;
+            if (isRemote) {
+                next = BlockingCalls.await(ahead != null ? ahead : requestPage());
             }
             page = next.rows();
             pageAt = 0;
@@ -109,8 +120,16 @@ final class MergedCursor implements KeyCursor {
             } else {
                 start = next.resumeKey();
             }
+            // A scan that has come so far will probably continue.
+            ahead = isRemote && !ended && pageRows == MAX_PAGE_ROWS && transaction.mayScanAhead()
+                    ? requestPage()
+                    : null;
         }
         return page.get(pageAt);
+    }
+
+    private CompletableFuture<Page> requestPage() {
+        return transaction.scan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
     }
 
     @Override

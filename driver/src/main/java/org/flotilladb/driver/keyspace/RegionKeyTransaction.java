@@ -8,6 +8,7 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 
@@ -193,6 +194,13 @@ final class RegionKeyTransaction implements KeyTransaction {
     public byte[] lock(byte[] key, long waitMs) {
         requireTimestamp();
         return BlockingCalls.await(transaction.lock(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
+    }
+
+    @Override
+    public LockedValue lockIfPresent(byte[] key, long waitMs) {
+        requireTimestamp();
+        LockedRow row = BlockingCalls.await(transaction.lockIfPresent(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
+        return row.value() == null ? null : new LockedValue(row.value(), row.isNewer());
     }
 
     @Override

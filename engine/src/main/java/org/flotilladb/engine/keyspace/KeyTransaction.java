@@ -155,6 +155,17 @@ public interface KeyTransaction {
     /** Like {@link #lock(byte[])}, but waits at most {@code waitMs}; negative: the transaction's own lock timeout. */
     byte[] lock(byte[] key, long waitMs);
 
+    /** @param isNewer whether the value may be newer than those that the statement reads */
+    record LockedValue(byte[] value, boolean isNewer) {}
+
+    /**
+     * Reads and locks an existing key with one request. Returns null if the key is missing, or if this is not possible. The
+     * caller then reads and locks it as usual.
+     */
+    default LockedValue lockIfPresent(byte[] key, long waitMs) {
+        return null;
+    }
+
     /**
      * The result of {@link #lockNew}.
      *

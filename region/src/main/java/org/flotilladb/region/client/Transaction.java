@@ -359,6 +359,11 @@ public final class Transaction {
                 : fetchPage(start, end, reverse, limit, maxBytes, ts);
     }
 
+    /** Whether a scan may be in progress during other calls. It then changes no state of the transaction. */
+    public boolean mayScanAhead() {
+        return readSet == null && !newest.isOn();
+    }
+
     private CompletableFuture<Page> fetchPage(
             byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         return reads.scan(start, end, reverse, limit, maxBytes, ts)
@@ -476,7 +481,14 @@ public final class Transaction {
         if (own != null && own.writes() && own.held()) {
             return CompletableFuture.completedFuture(own.value());
         }
-        return locks.lock(key, waitMs);
+        return locks.lock(key, waitMs, false).thenApply(LockedRow::value);
+    }
+
+    /** Like {@link #lock}, in place of a read. Without a value in the result, the caller must read and lock as usual. */
+    public CompletableFuture<LockedRow> lockIfPresent(byte[] key, long waitMs) {
+        return locks.readsNewest() && buffer().get(key) == null
+                ? locks.lock(key, waitMs, true)
+                : CompletableFuture.completedFuture(new LockedRow(null, false));
     }
 
     /**

@@ -80,6 +80,10 @@ public final class TransactionClient {
                 || placement().clusterVersion() >= ClusterVersion.NEWEST_READS;
     }
 
+    public boolean hasLocalNode() {
+        return regionClient().environment().local() != null;
+    }
+
     public PlacementClient placement() {
         return regionClient.placement();
     }

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.LockKeysRequest;
@@ -65,6 +66,8 @@ final class TransactionLocks {
         private final List<byte[]> keys;
 
         private final boolean inserts;
+        private volatile boolean readsNewest;
+        private volatile boolean ifPresent;
         private final long deadlineNs;
         private final RetryBackoff backoff;
         private final CompletableFuture<Void> result = new CompletableFuture<>();
@@ -120,10 +123,18 @@ final class TransactionLocks {
         this.keeper = transaction.client().keeper();
     }
 
-    CompletableFuture<byte[]> lock(byte[] key, long waitMs) {
+    /** @param ifPresent whether a key without a row stays unlocked; requires {@link #readsNewest} */
+    CompletableFuture<LockedRow> lock(byte[] key, long waitMs, boolean ifPresent) {
         Attempt attempt = begin(List.of(key), false, waitMs);
-        run(attempt, transaction.readTs().thenCompose(ts -> client.placement().timestamp()));
-        return attempt.result.thenApply(done -> attempt.values.get(key));
+        attempt.readsNewest = readsNewest();
+        attempt.ifPresent = ifPresent;
+        run(attempt, transaction.readTs());
+        return attempt.result.thenApply(done -> new LockedRow(attempt.values.get(key), attempt.foundNewer));
+    }
+
+    /** Whether a lock may return a row that is newer than the timestamp of its request. */
+    boolean readsNewest() {
+        return transaction.readCommitted() && client.placement().clusterVersion() >= ClusterVersion.LOCKING_READS;
     }
 
     /** See {@link Transaction#lockNew}. */
@@ -284,8 +295,12 @@ final class TransactionLocks {
             requested.addAll(part);
         }
         transaction.noteReadTs(forUpdateTs);
-        LockKeysRequest.Builder lock =
-                newRequest().setForUpdateTs(forUpdateTs).setWaitMs(waitMs).addAllPlanned(transaction.plans());
+        LockKeysRequest.Builder lock = newRequest()
+                .setForUpdateTs(forUpdateTs)
+                .setWaitMs(waitMs)
+                .setReadsNewest(attempt.readsNewest)
+                .setIfPresent(attempt.ifPresent)
+                .addAllPlanned(transaction.plans());
         part.forEach(key -> lock.addKeys(ProtoBytes.wrap(key)));
         if (attempt.liveOwner != 0) {
             lock.addLookedInto(attempt.liveOwner);
@@ -305,6 +320,9 @@ final class TransactionLocks {
         if (response.getAskedAgain()) {
             // The repeated request receives the result.
             return new CompletableFuture<>();
+        }
+        if (response.getAbsent()) {
+            return CompletableFuture.completedFuture(null);
         }
         if (response.getTimedOut()) {
             return CompletableFuture.failedFuture(LockErrors.timeout(response.getHolder()));
@@ -326,7 +344,8 @@ final class TransactionLocks {
                 return resolveLock(attempt, forUpdateTs, error.getLocked());
             }
         }
-        boolean changedSince = response.getNewestCommitTs() > forUpdateTs;
+        long lockTs = Math.max(forUpdateTs, response.getNewestCommitTs());
+        boolean changedSince = lockTs > forUpdateTs && !attempt.readsNewest;
         boolean isLate = false;
         boolean isDone = false;
         List<byte[]> unneeded = null;
@@ -338,7 +357,10 @@ final class TransactionLocks {
                 }
                 isLate = attempt.isDone() || attempt.next() != part.get(0);
                 if (!isLate) {
-                    unneeded = noteLocks(attempt, part, forUpdateTs, response);
+                    if (lockTs > forUpdateTs) {
+                        transaction.noteNewestReads();
+                    }
+                    unneeded = noteLocks(attempt, part, lockTs, response);
                     attempt.done += part.size();
                     isDone = attempt.isDone();
                 }

@@ -65,16 +65,22 @@ public final class NewestReadState {
     /**
      * Returns whether the mirror fits the rows that another process has served. The version of the catalog arrives with
      * these rows.
+     *
+     * @param wasInTransaction whether the statement may have read only the writes of its transaction, without a request
      */
-    public boolean fitsCatalog() {
-        return remoteReader == null || catalogVersion.isVersion(remoteReader.besideNewest());
+    public boolean fitsCatalog(boolean wasInTransaction) {
+        if (remoteReader == null) {
+            return true;
+        }
+        byte[] version = remoteReader.besideNewest();
+        return version == null ? wasInTransaction : catalogVersion.isVersion(version);
     }
 
     /** Fixes the state of the statement's reads. Then checks that the mirror fits this state. */
     public void read(KeyTransaction transaction, long table, byte[] prefix) {
         awaitsTable = false;
         boolean steady = readMode == ReadMode.SNAPSHOT;
-        if (table != 0 && !steady && transaction.readNewestRemotely(catalogVersion.key())) {
+        if (table != 0 && transaction.readNewestRemotely(catalogVersion.key())) {
             remoteReader = transaction;
             hasRead = true;
             return;

@@ -20,6 +20,7 @@ import org.flotilladb.engine.SqlScanner;
  * @param preparesCommit it begins a two-phase commit, which Flotilla rejects
  * @param showsSequences it may show the positions of sequences
  * @param namesStatement it may create or drop a prepared statement with a name
+ * @param writesByKey it is one UPDATE or DELETE whose only condition compares a column with a value. False if uncertain
  */
 public record StatementTraits(
         boolean changesDataInQuery,
@@ -31,7 +32,8 @@ public record StatementTraits(
         boolean locksTable,
         boolean preparesCommit,
         boolean showsSequences,
-        boolean namesStatement) {
+        boolean namesStatement,
+        boolean writesByKey) {
     /** The schema of Flotilla's functions. */
     public static final String FUNCTION_SCHEMA = "FLOTILLA";
 
@@ -39,10 +41,15 @@ public record StatementTraits(
     static final String FUNCTION_PREFIX = "FLOTILLA_";
 
     public static final StatementTraits NONE =
-            new StatementTraits(false, false, false, false, false, false, false, false, false, false);
+            new StatementTraits(false, false, false, false, false, false, false, false, false, false, false);
 
     private static final Pattern LOCKS_TABLE = Pattern.compile(
             "^\\s*SELECT\\s+\\*\\s+FROM\\s+(\"[^\"]*\"|[\\w.])+\\s+FOR\\s+UPDATE\\s*;?\\s*$", Pattern.CASE_INSENSITIVE);
+
+    /** Without parentheses there is no subquery. */
+    private static final Pattern WRITES_BY_KEY = Pattern.compile(
+            " *+(UPDATE|DELETE +FROM) (?! *+TOP )[^(;]* WHERE ++[\\w.\"`]++ *+= *+(\\?|\\d++) *+",
+            Pattern.CASE_INSENSITIVE);
 
     private static final Pattern PREPARES_COMMIT =
             Pattern.compile("(^|;)\\s*PREPARE\\s+COMMIT\\b", Pattern.CASE_INSENSITIVE);
@@ -94,9 +101,18 @@ public record StatementTraits(
         boolean prepares = saysPrepare && PREPARES_COMMIT.matcher(code).find();
         boolean shows = showsSequences(sql, code);
         boolean names = saysPrepare || contains(sql, "DEALLOCATE");
-        return calls || changes || restarts || defines || asks || inserts || locks || prepares || shows || names
-                ? new StatementTraits(changes, calls, restarts, defines, asks, inserts, locks, prepares, shows, names)
-                : NONE;
+        return new StatementTraits(
+                changes,
+                calls,
+                restarts,
+                defines,
+                asks,
+                inserts,
+                locks,
+                prepares,
+                shows,
+                names,
+                WRITES_BY_KEY.matcher(code).matches());
     }
 
     private static boolean showsSequences(String sql, String code) {

@@ -18,8 +18,14 @@ public final class WrittenTables {
         from.remove(table);
     }
 
+    public boolean contains(Table table) {
+        return from.containsKey(table);
+    }
+
     public void clear() {
-        from.clear();
+        if (!from.isEmpty()) {
+            from.clear();
+        }
     }
 
     /**

@@ -291,6 +291,9 @@ public final class FlotillaSession implements SqlSession {
             throw surfaced(e, attempt);
         }
         state.given().takeBack();
+        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
+            state.locks().contended();
+        }
         ConflictBackoff.pause(attempt.number);
     }
 

@@ -1,8 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlText;
@@ -24,7 +22,7 @@ import org.h2.message.DbException;
  * this happened to. Used by the thread of the session.
  */
 final class NewestReadExecutor {
-    private static final int MAX_RECENT = 256;
+
     /** The maximum number of executions at a timestamp before the next attempt to read the newest versions. */
     private static final int MAX_PAUSE = 100;
 
@@ -52,18 +50,8 @@ final class NewestReadExecutor {
         }
     }
 
-    private final Map<String, Statement> recent = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Statement> eldest) {
-            return size() > MAX_RECENT;
-        }
-    };
-
+    private final RecentStatements<Statement> recent = new RecentStatements<>(sql -> new Statement(onlyReads(sql)));
     private final FlotillaSession session;
-    private String lastSql;
-    private Statement last;
 
     NewestReadExecutor(FlotillaSession session) {
         this.session = session;
@@ -91,11 +79,11 @@ final class NewestReadExecutor {
             state.newest().allow(readMode);
             T result = work.run(session.h2Connection());
             // A query without tables may have read the catalog of the mirror.
-            boolean fits = state.endNewest() ? state.newest().fitsCatalog() : inside || isMirrorNewest();
+            boolean fits = state.endNewest() ? state.newest().fitsCatalog(inside) : inside || isMirrorNewest();
             if (!fits) {
                 return null;
             }
-            known(sql).pauseAfter = 0;
+            recent.get(sql).pauseAfter = 0;
             return new Done<>(result);
         } catch (SQLException e) {
             if (session.isClosedByH2()) {
@@ -147,16 +135,6 @@ final class NewestReadExecutor {
         }
     }
 
-    /** Compares by identity first: prepared statements pass the same object each time. */
-    @SuppressWarnings("StringEquality")
-    private Statement known(String sql) {
-        if (sql != lastSql) {
-            last = recent.computeIfAbsent(sql, text -> new Statement(onlyReads(text)));
-            lastSql = sql;
-        }
-        return last;
-    }
-
     private static boolean onlyReads(String sql) {
         return StatementTraits.isQuery(EXPLAINED.matcher(sql).replaceFirst(""))
                 && StatementTraits.of(sql).equals(StatementTraits.NONE)
@@ -171,7 +149,7 @@ final class NewestReadExecutor {
         if (sql == null) {
             return ReadMode.TIMESTAMP;
         }
-        Statement statement = known(sql);
+        Statement statement = recent.get(sql);
         if (!statement.onlyReads) {
             return ReadMode.TIMESTAMP;
         }
@@ -186,13 +164,13 @@ final class NewestReadExecutor {
     private void notServed(String sql) {
         // A session that accepts older rows reads them as soon as the lease has expired.
         if (!session.staleness().isAllowed()) {
-            known(sql).startPause();
+            recent.get(sql).startPause();
         }
     }
 
     /** Called when the statement could not read everything that it needs in this way. */
     private void failed(String sql) {
-        Statement statement = known(sql);
+        Statement statement = recent.get(sql);
         if (statement.readMode == ReadMode.FEW_KEYS) {
             statement.readMode = ReadMode.SNAPSHOT;
         } else {

@@ -26,8 +26,9 @@ final class StatementRunner {
     private static final String[] FUNCTION_PATH = {StatementTraits.FUNCTION_SCHEMA};
 
     private final MirrorConnection connection;
-    private String lastSql;
-    private StatementTraits lastTraits = StatementTraits.NONE;
+    private final RecentStatements<StatementTraits> recent = new RecentStatements<>(StatementTraits::of);
+
+    private String lastSequencesSql;
     /** The sequences that the last statement names, for one mirror at one version. */
     private SequenceRequest lastSequences;
 
@@ -42,15 +43,8 @@ final class StatementRunner {
         this.connection = connection;
     }
 
-    /** Compares by identity first: prepared statements pass the same object each time. */
-    @SuppressWarnings("StringEquality")
     StatementTraits traits(String sql) {
-        if (sql != lastSql) {
-            lastTraits = StatementTraits.of(sql);
-            lastSequences = null;
-            lastSql = sql;
-        }
-        return lastTraits;
+        return recent.get(sql);
     }
 
     /** Sets how long the checks of the next statements can be postponed. Null: as their text allows. */
@@ -123,8 +117,9 @@ final class StatementRunner {
     /** Returns the sequences from which the statement may take values. */
     private SequenceRequest sequences(String sql) {
         CatalogMirror mirror = connection.mirror();
-        if (lastSequences == null || lastSequencesOf != mirror || lastSequencesAt != mirror.version()) {
+        if (!sql.equals(lastSequencesSql) || lastSequencesOf != mirror || lastSequencesAt != mirror.version()) {
             lastSequences = SequenceRequest.of(sql, mirror.sequences().records().named(sql));
+            lastSequencesSql = sql;
             lastSequencesOf = mirror;
             lastSequencesAt = mirror.version();
         }
@@ -158,6 +153,7 @@ final class StatementRunner {
                 && session.getLockTimeout() == Constants.INITIAL_LOCK_TIMEOUT
                 && !connection.hasSetting("LOCK_TIMEOUT");
         connection.state().locks().waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
+        connection.state().locks().statementBegins(traits.writesByKey());
         if (traits.onlyInserts() && !session.isLazyQueryExecution()) {
             return insertLazily(work);
         }

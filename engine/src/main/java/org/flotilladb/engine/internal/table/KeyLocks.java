@@ -2,14 +2,21 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
+import org.h2.result.Row;
 
 /**
  * Locks the keys that the statements of a session write. Remembers whether a lock has shown a row that is newer than
  * the reads of the statement. Used by the thread of the session.
  */
 public final class KeyLocks {
+    /** After a conflict, so many statements in autocommit mode lock their rows, unless they meet other writers again. */
+    private static final int CONTENDED_STATEMENTS = 8;
+    /** Such a statement locks at most so many rows, because each lock costs a request. */
+    private static final int CONTENDED_ROWS = 8;
+
     private final SessionState state;
     private final List<KeySpaceTable> tables = new ArrayList<>();
     private int rowWaitMs = -1;
@@ -19,6 +26,15 @@ public final class KeyLocks {
      */
     private boolean newerRowFound;
 
+    private int contendedStatements;
+    private int contendedRows;
+    /** Whether the next look-up by row number may be that of the row which the statement writes. */
+    private boolean writesByKey;
+
+    private boolean isReading;
+    /** The row that was locked with its read, or null. */
+    private Row lockedRow;
+
     KeyLocks(SessionState state) {
         this.state = state;
     }
@@ -26,6 +42,55 @@ public final class KeyLocks {
     /** Returns whether statements lock rows before they write them: in transactions of several statements. */
     static boolean locksRows(SessionLocal session) {
         return !session.getAutoCommit();
+    }
+
+    /** @param byKey see {@link org.flotilladb.engine.internal.h2.StatementTraits#writesByKey} */
+    public void statementBegins(boolean byKey) {
+        writesByKey = byKey;
+        isReading = false;
+        lockedRow = null;
+        contendedRows = contendedStatements > 0 ? CONTENDED_ROWS : 0;
+        contendedStatements = Math.max(0, contendedStatements - 1);
+    }
+
+    /**
+     * Called when another transaction has changed a row of the statement. Optimistic statements on a hot row would mostly
+     * fail, so the next ones wait in the queue of its lock.
+     */
+    public void contended() {
+        contendedStatements = CONTENDED_STATEMENTS;
+    }
+
+    private boolean locksNextRow(SessionLocal session) {
+        return locksRows(session) || (contendedRows > 0 && TransactionModes.readsCommitted(session));
+    }
+
+    /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */
+    Row lockWithRead(SessionLocal session, KeySpaceTable table, long number) {
+        boolean locks = writesByKey && locksNextRow(session) && state.isWriting(table);
+        writesByKey = false;
+        if (!locks) {
+            return null;
+        }
+        state.reliesOnRows(session, table);
+        KeyTransaction.LockedValue found = table.transaction(session).lockIfPresent(table.rowKey(number), rowWaitMs);
+        if (found == null) {
+            return null;
+        }
+        state.wrote(session);
+        if (found.isNewer()) {
+            foundNewerRow();
+        }
+        lockedRow = table.decode(session, number, found.value());
+        return lockedRow;
+    }
+
+    /** Returns whether a row that H2 is about to write still needs a lock. */
+    boolean needsLock(SessionLocal session, Row row) {
+        boolean needs = row != lockedRow && locksNextRow(session);
+        writesByKey = false;
+        contendedRows = Math.max(0, contendedRows - 1);
+        return needs;
     }
 
     /** @param waitMs how long the current statement waits for the lock of a row */
@@ -39,6 +104,9 @@ public final class KeyLocks {
 
     /** Called when the statement takes a new timestamp. Its reads are then as new as its locks. */
     void readingBegins() {
+        // The second call comes from the statement of a trigger.
+        writesByKey &= !isReading;
+        isReading = true;
         newerRowFound = false;
     }
 
@@ -49,6 +117,7 @@ public final class KeyLocks {
 
     /** Called when a locked row is newer than the reads of the statement. */
     void foundNewerRow() {
+        contended();
         newerRowFound = true;
     }
 

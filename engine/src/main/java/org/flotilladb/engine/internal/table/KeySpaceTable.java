@@ -244,7 +244,7 @@ public class KeySpaceTable extends TableBase {
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
-            if (!KeyLocks.locksRows(session) && !isForUpdate(session)) {
+            if (!state(session).locks().needsLock(session, row) && !isForUpdate(session)) {
                 // The statement itself may have deleted a row that it still sees.
                 return state(session).readsUpTo(this) >= 0 && transaction.get(key) == null ? null : row;
             }

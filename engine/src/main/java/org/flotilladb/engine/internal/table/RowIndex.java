@@ -203,6 +203,10 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);
         if (from != null && from.equals(to)) {
+            Row locked = regionTable.state(session).locks().lockWithRead(session, regionTable, from);
+            if (locked != null) {
+                return new OneRow(locked);
+            }
             byte[] value = mark < 0
                     ? regionTable.state(session).joinReads.get(session, regionTable, this, transaction, from)
                     : transaction

@@ -357,6 +357,10 @@ public final class SessionState {
         }
     }
 
+    boolean isWriting(KeySpaceTable table) {
+        return written.contains(table);
+    }
+
     /** See {@link WrittenTables#readsUpTo}. */
     long readsUpTo(KeySpaceTable table) {
         return definition == null ? written.readsUpTo(table, transaction) : -1;

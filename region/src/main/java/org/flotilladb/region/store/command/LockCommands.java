@@ -13,7 +13,6 @@ import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.proto.UnlockKeysResponse;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore;
-import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
@@ -75,6 +74,10 @@ final class LockCommands {
                                 KeyError.newBuilder().setAborted("the transaction that requests a lock has ended")));
                 return;
             }
+            if (request.getIfPresent() && (version == null || valueOf(key, version) == null)) {
+                answerLocks(command, answer.setAbsent(true));
+                return;
+            }
             long holder = peer.memoryLocks.holder(key, startTs);
             if (holder != 0) {
                 waitForHolder(command, key, startTs, holder, nowNs, deadlineNs);
@@ -107,20 +110,25 @@ final class LockCommands {
             answer.setNewestCommitTs(Math.max(answer.getNewestCommitTs(), newestTs));
             long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(peer.readCache(), key, newest);
             answer.setUnchangedSince(Math.max(answer.getUnchangedSince(), changedTs + 1));
-            if (newestTs <= request.getForUpdateTs()) {
-                Read read =
-                        newest != null && !WriteRecord.isLock(newest.value()) && !WriteRecord.isLarge(newest.value())
-                                ? new Read(
-                                        WriteRecord.isDelete(newest.value()) ? null : WriteRecord.value(newest.value()),
-                                        null)
-                                : peer.readCache().get(key, request.getForUpdateTs(), NO_BYPASS);
-                if (read.value() != null) {
-                    answer.addRows(
-                            KeyValue.newBuilder().setKey(each).setValue(UnsafeByteOperations.unsafeWrap(read.value())));
-                }
+            byte[] value = newest != null && (request.getReadsNewest() || newestTs <= request.getForUpdateTs())
+                    ? valueOf(key, newest)
+                    : null;
+            if (value != null) {
+                answer.addRows(KeyValue.newBuilder().setKey(each).setValue(UnsafeByteOperations.unsafeWrap(value)));
             }
         }
         answerLocks(command, answer);
+    }
+
+    /** The value of a key as of its newest version, or null. */
+    private byte[] valueOf(byte[] key, Pair newest) {
+        byte[] record = newest.value();
+        if (WriteRecord.isLock(record) || WriteRecord.isLarge(record)) {
+            return peer.readCache()
+                    .get(key, MvccKeys.commitTs(newest.key()), NO_BYPASS)
+                    .value();
+        }
+        return WriteRecord.isDelete(record) ? null : WriteRecord.value(record);
     }
 
     private void waitForHolder(

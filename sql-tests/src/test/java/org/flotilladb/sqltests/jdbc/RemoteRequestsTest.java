@@ -1,0 +1,117 @@
+package org.flotilladb.sqltests.jdbc;
+
+import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How many requests common statements need, and that the saved requests change no result. */
+@Timeout(120)
+class RemoteRequestsTest {
+    private RemoteDatabase database;
+
+    @BeforeEach
+    void open(@TempDir Path folder) throws Exception {
+        database = new RemoteDatabase(folder);
+        database.assertSame(
+                "CREATE TABLE t (id INT PRIMARY KEY, n INT, u INT UNIQUE)",
+                "INSERT INTO t SELECT x, 0, -x FROM SYSTEM_RANGE(1, 200)");
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        database.close();
+    }
+
+    @Test
+    void shortRangeNeedsOneRequestAlsoAfterLongOnes() throws SQLException {
+        String range = "SELECT id FROM t WHERE id <= ?";
+        long fewest = Long.MAX_VALUE;
+        try (PreparedStatement select = database.flotilla.prepareStatement(range)) {
+            for (int last : new int[] {200, 200, 100, 100, 100, 100, 100, 100}) {
+                long before = database.counter("reads_timestamp");
+                select.setInt(1, last);
+                select.executeQuery().close();
+                fewest = Math.min(fewest, database.counter("reads_timestamp") - before);
+            }
+        }
+        assertEquals(0, fewest);
+        assertEquals(1, database.requests(range.replace("?", "100")));
+    }
+
+    @Test
+    void updateByKeyLocksWithItsRead() throws SQLException {
+        database.assertSame("SET AUTOCOMMIT OFF");
+        // A timestamp, the lock and the commit.
+        assertEquals(3, database.requests("UPDATE t SET n = n + 1 WHERE id = 7", "COMMIT"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE t SET n = 1 WHERE id = 500",
+                "DELETE FROM t WHERE id = 500",
+                "UPDATE t SET n = 1 WHERE id = 1 AND n = 9",
+                "UPDATE t SET n = 1 WHERE n = 9 AND id = 1"
+            })
+    void statementWithoutRowsNeitherLocksNorWaits(String sql) throws SQLException {
+        try (Connection other = database.connect()) {
+            other.setAutoCommit(false);
+            database.assertSame("SET AUTOCOMMIT OFF", sql);
+            assertEquals(List.of("2"), rows(other, "MERGE INTO t KEY (id) VALUES (1, 1, 1), (500, 1, 500)"));
+            database.assertSame(sql, "COMMIT");
+            other.commit();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"id = 1", "id = 1 AND n >= 0"})
+    void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String condition) throws Exception {
+        Callable<Void> writer = () -> {
+            try (Connection connection = database.connect()) {
+                rows(connection, "SET LOCK_TIMEOUT 60000");
+                for (int i = 0; i < 20; i++) {
+                    assertEquals(
+                            List.of("1"), rows(connection, "UPDATE t SET n = n + 1, u = n + 1 WHERE " + condition));
+                }
+            }
+            return null;
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(20);
+        try {
+            for (Future<Void> done : threads.invokeAll(Collections.nCopies(20, writer))) {
+                done.get();
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+
+        assertEquals(List.of("400|400"), rows(database.flotilla, "SELECT n, u FROM t WHERE u >= -1"));
+    }
+
+    @Test
+    void longScanReturnsAllPagesAndMayEndEarly() throws SQLException {
+        database.assertSame("INSERT INTO t SELECT x, x, NULL FROM SYSTEM_RANGE(201, 9000)");
+        rows(database.flotilla, "CALL FLOTILLA_SPLIT('T', 5000)");
+        database.assertSame(
+                "SELECT COUNT(*), SUM(n) FROM t",
+                "SELECT id FROM t WHERE n = 3000 LIMIT 1",
+                "SELECT id FROM t ORDER BY id DESC");
+    }
+}
