@@ -72,7 +72,7 @@ spec:
                 0 | 1 | 2) start=--peers ;;
                 *) start=--join ;;
               esac
-              exec flotilla server --data /data --listen 0.0.0.0:7411 --advertise "$HOSTNAME.flotilla:7411" \
+              exec flotilla server --data /data --replace-lost --listen 0.0.0.0:7411 --advertise "$HOSTNAME.flotilla:7411" \
                 "$start" flotilla-0.flotilla:7411,flotilla-1.flotilla:7411,flotilla-2.flotilla:7411 \
                 --label "host=$MACHINE" --certs /certs
           ports:

@@ -11,6 +11,11 @@
   <name>Flotilla :: sql-tests</name>
   <description>Suites over JDBC.</description>
 
+  <properties>
+    <!-- Many of its tests wait for locks and for other processes. -->
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId></dependency>
     <!-- The tests start the command line, whose libraries are optional dependencies of the server. -->

@@ -18,6 +18,9 @@ public final class ClusterVersion {
     /** Lock requests that replace a read. */
     public static final int LOCKING_READS = 1;
 
+    /** Stores without rows. An older Placement Driver would count them as copies. */
+    public static final int WITNESSES = 1;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 1;
 

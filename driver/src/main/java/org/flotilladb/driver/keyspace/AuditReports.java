@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -15,32 +16,47 @@ import org.slf4j.LoggerFactory;
 final class AuditReports {
     private static final Logger LOG = LoggerFactory.getLogger(AuditReports.class);
     private static final long WAIT_MS = 2000;
-    private static final int MAX_CHARS = 4000;
+    /** A longer script becomes several entries. */
+    private static final int PART_CHARS = 4000;
     /** A password may be a number, or by mistake a name. So the word after the keyword is hidden in any form. */
     private static final Pattern HIDDEN_OR_QUOTED = Pattern.compile(
-            "(?<password>\\bPASSWORD\\b) *+[^ ;]*+|(?<name>\"_*+\"|`_*+`)|'[_']*+|\\$\\$_++\\$?",
+            "(?<password>\\b(?:PASSWORD|IDENTIFIED +BY)\\b) *+[^ ;]*+|(?<name>\"_*+\"|`_*+`)|'[_']*+|\\$\\$_++\\$?",
             Pattern.CASE_INSENSITIVE);
 
     private AuditReports() {}
 
     /** Waits briefly, because the process may end after its statement. A failure does not fail the statement. */
     static void send(PlacementClient cluster, String database, String user, String sql, String sqlState) {
-        AuditRequest event = AuditRequest.newBuilder()
-                .setDatabase(database)
-                .setUser(user)
-                .setStatement(withoutSecrets(sql))
-                .setSqlState(sqlState)
-                .build();
+        String text = withoutSecrets(sql);
+        boolean confirmed = true;
+        for (int from = 0; from < text.length(); from += PART_CHARS) {
+            String part = text.substring(from, Math.min(text.length(), from + PART_CHARS));
+            AuditRequest event = AuditRequest.newBuilder()
+                    .setDatabase(database)
+                    .setUser(user)
+                    .setStatement(part)
+                    .setSqlState(sqlState)
+                    .build();
+            confirmed = confirmed && isConfirmed(cluster.audit(event));
+            if (!confirmed) {
+                LOG.warn(
+                        "No node has confirmed an entry of the audit log: user {}, database {}: {}",
+                        user,
+                        database,
+                        part);
+            }
+        }
+    }
+
+    private static boolean isConfirmed(CompletableFuture<?> response) {
         try {
-            cluster.audit(event).get(WAIT_MS, TimeUnit.MILLISECONDS);
+            response.get(WAIT_MS, TimeUnit.MILLISECONDS);
+            return true;
         } catch (ExecutionException | TimeoutException e) {
-            LOG.warn(
-                    "No node has confirmed an entry of the audit log: user {}, database {}: {}",
-                    user,
-                    database,
-                    event.getStatement());
+            return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            return false;
         }
     }
 
@@ -53,7 +69,6 @@ final class AuditReports {
             part.appendReplacement(text, "");
             text.append(part.group("name") == null ? hidden : sql.substring(part.start(), part.end()));
         }
-        String line = part.appendTail(text).toString().replaceAll("\\s+", " ").strip();
-        return line.length() <= MAX_CHARS ? line : line.substring(0, MAX_CHARS) + "...";
+        return part.appendTail(text).toString().replaceAll("\\s+", " ").strip();
     }
 }

@@ -21,6 +21,9 @@ class AuditReportsTest {
         assertEquals(
                 "CREATE USER app PASSWORD ? ADMIN",
                 AuditReports.withoutSecrets("CREATE USER app PASSWORD " + password + " ADMIN"));
+        assertEquals(
+                "CREATE USER app IDENTIFIED BY ?",
+                AuditReports.withoutSecrets("CREATE USER app IDENTIFIED BY " + password));
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.JoinRequest;
@@ -288,6 +289,9 @@ public final class ServerNode implements AutoCloseable {
                     .build();
             JoinResponse joined =
                     ClusterJoin.ask(transport, scheduler, others, request, options.joinTimeoutMs(), notice);
+            if (isNew && options.role() == StoreRole.WITNESS && joined.getClusterVersion() < ClusterVersion.WITNESSES) {
+                throw new NodeStartException("The cluster does not know witnesses yet: upgrade all its nodes first.");
+            }
             // An initial member that starts for the first time receives its Store later.
             if (isNew || !joined.getInit().getStoreIdsList().contains(joined.getStoreId())) {
                 StoreIdentity.keep(directory, ClusterRecord.join(data, joined));

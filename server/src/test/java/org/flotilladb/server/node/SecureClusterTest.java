@@ -17,6 +17,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.FlotillaDataSource;
@@ -100,10 +102,16 @@ class SecureClusterTest {
             value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'secret'");
             value(node, "main", "SA", "first", "GRANT SELECT ON SCHEMA PUBLIC TO app");
             assertThrows(SQLException.class, () -> value(node, "main", "app", "secret", "DROP USER SA"));
+            try (Connection admin = DriverManager.getConnection(
+                    "jdbc:flotilla://" + node + "/main;CERTS=" + certificates.resolve("client-SA"))) {
+                admin.prepareStatement("DROP USER app").close();
+            }
         } finally {
             audit.detachAppender(events);
             audit.setLevel(null);
         }
+
+        assertTrue(events.list.get(0).getFormattedMessage().startsWith("Login: user SA, database main"));
 
         assertEquals(
                 List.of(
@@ -285,6 +293,26 @@ class SecureClusterTest {
                 notice -> {});
         nodes.add(joined);
         return joined;
+    }
+
+    @Test
+    void statusWarnsOfExpiryAndOfMissingProtection() throws Exception {
+        String secured = start("n1", FreeAddresses.find(1), "first").get(0);
+        String open = FreeAddresses.find(1).get(0);
+        nodes.add(ServerNode.start(
+                NodeOptions.of(folder.resolve("n2"), open).withSecurity(NodeSecurity.of(null, true, null)),
+                failure -> {},
+                notice -> {}));
+
+        CapturedMain expiring = CapturedMain.run(
+                "status", secured, "--certs", certificates.resolve("client-SA").toString());
+        assertTrue(expiring.toString().contains("expires"), expiring.toString());
+        CapturedMain insecure = CapturedMain.run("status", open);
+        assertTrue(insecure.toString().contains("neither encryption nor a login"), insecure.toString());
+        assertEquals(
+                "",
+                NodeSecurity.of(certificates.resolve("localhost"), false, null)
+                        .warning(Instant.now().minus(Duration.ofDays(31))));
     }
 
     @Test

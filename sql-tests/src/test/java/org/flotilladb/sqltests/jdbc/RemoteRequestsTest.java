@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -81,28 +82,33 @@ class RemoteRequestsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"id = 1", "id = 1 AND n >= 0"})
-    void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String condition) throws Exception {
+    @ValueSource(
+            strings = {
+                "n = n + 1, u = n + 1 WHERE id = 1",
+                "n = n + 1, u = n + 1 WHERE id = 1 AND n >= 0",
+                "n = (SELECT MAX(n) FROM t) + 1, u = n + 1 WHERE id = 1",
+                "n = n + 1, u = CASE id WHEN 1 THEN n + 1 END WHERE id <= 2"
+            })
+    void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String change) throws Exception {
         Callable<Void> writer = () -> {
             try (Connection connection = database.connect()) {
                 rows(connection, "SET LOCK_TIMEOUT 60000");
-                for (int i = 0; i < 20; i++) {
-                    assertEquals(
-                            List.of("1"), rows(connection, "UPDATE t SET n = n + 1, u = n + 1 WHERE " + condition));
+                for (int done = 0; done < 20; ) {
+                    done += succeeds(connection, "UPDATE t SET " + change) ? 1 : 0;
                 }
             }
             return null;
         };
-        ExecutorService threads = Executors.newFixedThreadPool(20);
+        ExecutorService threads = Executors.newFixedThreadPool(8);
         try {
-            for (Future<Void> done : threads.invokeAll(Collections.nCopies(20, writer))) {
+            for (Future<Void> done : threads.invokeAll(Collections.nCopies(8, writer))) {
                 done.get();
             }
         } finally {
             threads.shutdownNow();
         }
 
-        assertEquals(List.of("400|400"), rows(database.flotilla, "SELECT n, u FROM t WHERE u >= -1"));
+        assertEquals(List.of("160|160"), rows(database.flotilla, "SELECT n, u FROM t WHERE u >= -1"));
     }
 
     @Test
@@ -113,5 +119,15 @@ class RemoteRequestsTest {
                 "SELECT COUNT(*), SUM(n) FROM t",
                 "SELECT id FROM t WHERE n = 3000 LIMIT 1",
                 "SELECT id FROM t ORDER BY id DESC");
+    }
+
+    /** An optimistic statement gives up after many conflicts. */
+    private static boolean succeeds(Connection connection, String sql) throws SQLException {
+        try {
+            rows(connection, sql);
+            return true;
+        } catch (SQLTransactionRollbackException e) {
+            return false;
+        }
     }
 }

@@ -20,6 +20,7 @@ import org.flotilladb.engine.SqlScanner;
  * @param preparesCommit it begins a two-phase commit, which Flotilla rejects
  * @param showsSequences it may show the positions of sequences
  * @param namesStatement it may create or drop a prepared statement with a name
+ * @param writesPlainly it is one UPDATE or DELETE without a subquery. False if uncertain
  * @param writesByKey it is one UPDATE or DELETE whose only condition compares a column with a value. False if uncertain
  */
 public record StatementTraits(
@@ -33,6 +34,7 @@ public record StatementTraits(
         boolean preparesCommit,
         boolean showsSequences,
         boolean namesStatement,
+        boolean writesPlainly,
         boolean writesByKey) {
     /** The schema of Flotilla's functions. */
     public static final String FUNCTION_SCHEMA = "FLOTILLA";
@@ -41,15 +43,17 @@ public record StatementTraits(
     static final String FUNCTION_PREFIX = "FLOTILLA_";
 
     public static final StatementTraits NONE =
-            new StatementTraits(false, false, false, false, false, false, false, false, false, false, false);
+            new StatementTraits(false, false, false, false, false, false, false, false, false, false, false, false);
 
     private static final Pattern LOCKS_TABLE = Pattern.compile(
             "^\\s*SELECT\\s+\\*\\s+FROM\\s+(\"[^\"]*\"|[\\w.])+\\s+FOR\\s+UPDATE\\s*;?\\s*$", Pattern.CASE_INSENSITIVE);
 
-    /** Without parentheses there is no subquery. */
-    private static final Pattern WRITES_BY_KEY = Pattern.compile(
-            " *+(UPDATE|DELETE +FROM) (?! *+TOP )[^(;]* WHERE ++[\\w.\"`]++ *+= *+(\\?|\\d++) *+",
-            Pattern.CASE_INSENSITIVE);
+    private static final Pattern WRITES =
+            Pattern.compile(" *+(UPDATE(?!.*\\bFROM\\b)|DELETE) ", Pattern.CASE_INSENSITIVE);
+    private static final Pattern READS_MORE =
+            Pattern.compile(";|\\b(SELECT|TABLE|USING|TOP|LIMIT|FETCH)\\b", Pattern.CASE_INSENSITIVE);
+    private static final Pattern BY_KEY =
+            Pattern.compile(" WHERE ++[\\w.\"`]++ *+= *+(\\?|\\d++) *+$", Pattern.CASE_INSENSITIVE);
 
     private static final Pattern PREPARES_COMMIT =
             Pattern.compile("(^|;)\\s*PREPARE\\s+COMMIT\\b", Pattern.CASE_INSENSITIVE);
@@ -100,6 +104,8 @@ public record StatementTraits(
         boolean saysPrepare = contains(sql, "PREPARE");
         boolean prepares = saysPrepare && PREPARES_COMMIT.matcher(code).find();
         boolean shows = showsSequences(sql, code);
+        boolean plainly =
+                WRITES.matcher(code).lookingAt() && !READS_MORE.matcher(code).find();
         boolean names = saysPrepare || contains(sql, "DEALLOCATE");
         return new StatementTraits(
                 changes,
@@ -112,7 +118,8 @@ public record StatementTraits(
                 prepares,
                 shows,
                 names,
-                WRITES_BY_KEY.matcher(code).matches());
+                plainly,
+                plainly && BY_KEY.matcher(code).find());
     }
 
     private static boolean showsSequences(String sql, String code) {

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.session;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -129,7 +130,10 @@ public final class FlotillaSession implements SqlSession {
         SubqueryResults outer = SubqueryResults.enter();
         try {
             T result = run(sql, work);
-            audit(sql, "");
+            // The driver prepares a statement by work that returns it.
+            if (!(result instanceof Statement)) {
+                audit(sql, "");
+            }
             return result;
         } catch (SQLException e) {
             audit(sql, String.valueOf(e.getSQLState()));

@@ -153,7 +153,12 @@ final class StatementRunner {
                 && session.getLockTimeout() == Constants.INITIAL_LOCK_TIMEOUT
                 && !connection.hasSetting("LOCK_TIMEOUT");
         connection.state().locks().waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
-        connection.state().locks().statementBegins(traits.writesByKey());
+        connection
+                .state()
+                .locks()
+                .statementBegins(
+                        traits.writesByKey(),
+                        traits.writesPlainly() && !connection.mirror().hasUserCode());
         if (traits.onlyInserts() && !session.isLazyQueryExecution()) {
             return insertLazily(work);
         }

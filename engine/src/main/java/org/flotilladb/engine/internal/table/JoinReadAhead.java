@@ -7,7 +7,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.TransactionMode;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.result.Row;
@@ -80,7 +82,10 @@ final class JoinReadAhead {
     /** The value of a row, or null if the row does not exist. */
     byte[] get(SessionLocal session, KeySpaceTable table, Index index, KeyTransaction transaction, long number) {
         byte[] key = table.rowKey(number);
-        if (opened > 0 && !transaction.buffers(key)) {
+        // Under SERIALIZABLE, rows that the join does not use would cause conflicts.
+        if (opened > 0
+                && !transaction.buffers(key)
+                && TransactionModes.isolation(session) != TransactionMode.Isolation.SERIALIZABLE) {
             Lookups known = lookups.computeIfAbsent(index, i -> new Lookups(session, table, index));
             if (known.read(transaction, number)) {
                 return known.values.get(number);
@@ -181,8 +186,11 @@ final class JoinReadAhead {
                 if (isWhole(value) && !values.containsKey(value.getLong())) {
                     numbers.add(value.getLong());
                 }
+                if (numbers.size() > batchSize) {
+                    break;
+                }
             }
-            batchSize = Math.min(MAX_BATCH, batchSize * 4);
+
             List<byte[]> keys = numbers.stream().map(table::rowKey).toList();
             List<byte[]> found = transaction.getAllCommitted(keys);
             int i = 0;
@@ -191,6 +199,8 @@ final class JoinReadAhead {
                 values.put(each, value);
                 bytes += value == null ? 0 : value.length;
             }
+            long fitting = MAX_BYTES * values.size() / Math.max(1, bytes);
+            batchSize = (int) Math.min(Math.min(MAX_BATCH, batchSize * 4L + 1), fitting);
             return true;
         }
 

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.table;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
@@ -14,8 +15,6 @@ import org.h2.result.Row;
 public final class KeyLocks {
     /** After a conflict, so many statements in autocommit mode lock their rows, unless they meet other writers again. */
     private static final int CONTENDED_STATEMENTS = 8;
-    /** Such a statement locks at most so many rows, because each lock costs a request. */
-    private static final int CONTENDED_ROWS = 8;
 
     private final SessionState state;
     private final List<KeySpaceTable> tables = new ArrayList<>();
@@ -27,7 +26,10 @@ public final class KeyLocks {
     private boolean newerRowFound;
 
     private int contendedStatements;
-    private int contendedRows;
+    /** Whether the statement locks its row also in autocommit mode. */
+    private boolean queues;
+
+    private long writtenRows;
     /** Whether the next look-up by row number may be that of the row which the statement writes. */
     private boolean writesByKey;
 
@@ -44,12 +46,17 @@ public final class KeyLocks {
         return !session.getAutoCommit();
     }
 
-    /** @param byKey see {@link org.flotilladb.engine.internal.h2.StatementTraits#writesByKey} */
-    public void statementBegins(boolean byKey) {
+    /**
+     * @param byKey see {@link org.flotilladb.engine.internal.h2.StatementTraits#writesByKey}
+     * @param readsOnlyItsRows whether its writes depend only on the rows that it writes. Otherwise a statement in autocommit mode must run
+     *     again after a conflict, because its other reads would be older than the locked row
+     */
+    public void statementBegins(boolean byKey, boolean readsOnlyItsRows) {
         writesByKey = byKey;
         isReading = false;
         lockedRow = null;
-        contendedRows = contendedStatements > 0 ? CONTENDED_ROWS : 0;
+        writtenRows = 0;
+        queues = readsOnlyItsRows && contendedStatements > 0;
         contendedStatements = Math.max(0, contendedStatements - 1);
     }
 
@@ -58,11 +65,11 @@ public final class KeyLocks {
      * fail, so the next ones wait in the queue of its lock.
      */
     public void contended() {
-        contendedStatements = CONTENDED_STATEMENTS;
+        contendedStatements = writtenRows <= 1 ? CONTENDED_STATEMENTS : 0;
     }
 
     private boolean locksNextRow(SessionLocal session) {
-        return locksRows(session) || (contendedRows > 0 && TransactionModes.readsCommitted(session));
+        return locksRows(session) || (queues && writtenRows == 0 && TransactionModes.readsCommitted(session));
     }
 
     /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */
@@ -89,7 +96,11 @@ public final class KeyLocks {
     boolean needsLock(SessionLocal session, Row row) {
         boolean needs = row != lockedRow && locksNextRow(session);
         writesByKey = false;
-        contendedRows = Math.max(0, contendedRows - 1);
+        if (++writtenRows > 1 && newerRowFound && !locksRows(session) && queues) {
+            // The first row is newer than the reads of the others. The statement runs again without locks.
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.CONFLICT, "another transaction has changed a row of the statement");
+        }
         return needs;
     }
 
@@ -106,6 +117,7 @@ public final class KeyLocks {
     void readingBegins() {
         // The second call comes from the statement of a trigger.
         writesByKey &= !isReading;
+        
         isReading = true;
         newerRowFound = false;
     }

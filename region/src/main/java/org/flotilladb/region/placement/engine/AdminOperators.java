@@ -115,14 +115,14 @@ public final class AdminOperators {
             return new Outcome(running.id(), null, false);
         }
         String wrong = StepSafetyCheck.rejectsMerge(cluster, region, target);
-        if (wrong == null && readDemand.pauseForMerge(region, target)) {
-            return Outcome.later("the learners of both Regions are being removed");
-        }
         if (wrong == null) {
             wrong = gathering.rejects(region, target);
         }
         if (wrong != null) {
             return Outcome.refused(wrong);
+        }
+        if (readDemand.pauseForMerge(region, target)) {
+            return Outcome.later("the learners of both Regions are being removed");
         }
         if (operators.of(target.id()) != null) {
             return Outcome.later("Region " + target.id() + " has a running operator");
@@ -270,7 +270,8 @@ public final class AdminOperators {
                 .toList();
         List<StoreView> silent = others.stream().filter(cluster::isUnresponsive).toList();
         int needed = Math.min(cluster.policy().replicas(), others.size() + (cluster.mayHavePeers(store) ? 1 : 0));
-        int left = others.size() - silent.size();
+        int left = cluster.possibleVoters(
+                others.stream().filter(other -> !silent.contains(other)).toList());
         if (left >= needed && left > 0) {
             return null;
         }

@@ -67,9 +67,9 @@ public final class MergeCheck implements RegionCheck {
                 && bytes(region, target) < cluster.policy().mergeBelowBytes()
                 && operators.freeForBalance(target.id())
                 && StepSafetyCheck.rejectsMerge(cluster, region, target) == null
-                && !readDemand.pauseForMerge(region, target)
                 && gathering.rejects(region, target) == null
-                && gathering.fits(region, target);
+                && gathering.fits(region, target)
+                && !readDemand.pauseForMerge(region, target);
     }
 
     private static long bytes(RegionView region, RegionView target) {

@@ -33,8 +33,8 @@ public final class PeerColocator {
      */
     private static List<Peer> leaving(RegionView region, RegionView target) {
         List<Peer> leaving = new ArrayList<>();
-        for (Peer peer : region.peers()) {
-            if (target.peerOn(peer.getStoreId()) == null) {
+        for (Peer peer : region.voters()) {
+            if (target.voters().stream().noneMatch(other -> other.getStoreId() == peer.getStoreId())) {
                 leaving.add(peer.equals(region.leader()) ? leaving.size() : 0, peer);
             }
         }

@@ -77,7 +77,9 @@ public final class ReplicaCheck implements RegionCheck {
 
     /** Whether there is a learner, which may soon be caught up and replace the peer. */
     private boolean hasReplacement(RegionView region) {
-        return region.learners().stream().anyMatch(peer -> !region.corrupt(peer));
+        return region.learners().stream()
+                .anyMatch(peer -> !region.corrupt(peer)
+                        && (!cluster.isReadReplica(peer) || cluster.acceptsPeers(cluster.store(peer.getStoreId()))));
     }
 
     private Plan drained(RegionView region) {
@@ -149,7 +151,7 @@ public final class ReplicaCheck implements RegionCheck {
 
     /**
      * The order in which extra voters are removed: first those that do not respond, then those on drained Stores, then
-     * those that share the most labels, then followers before the leader, then those on the Stores with the most peers.
+     * those that share the most labels, then witnesses, then followers before the leader, then those on the Stores with the most peers.
      */
     private boolean leavesBefore(RegionView region, Peer a, Peer b) {
         int order = Boolean.compare(cluster.isLive(region, a), cluster.isLive(region, b));
@@ -162,6 +164,9 @@ public final class ReplicaCheck implements RegionCheck {
         if (order == 0) {
             order = Integer.compare(
                     LabelSpread.shared(cluster, region, storeB, b), LabelSpread.shared(cluster, region, storeA, a));
+        }
+        if (order == 0) {
+            order = Boolean.compare(storeB.isWitness(), storeA.isWitness());
         }
         if (order == 0) {
             order = Boolean.compare(a.equals(region.leader()), b.equals(region.leader()));

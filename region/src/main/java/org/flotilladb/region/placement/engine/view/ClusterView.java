@@ -139,6 +139,13 @@ public final class ClusterView {
         return Math.max(0, Math.min(votersWithRows - 1, (policy.replicas() - 1) / 2));
     }
 
+    /** How many of these Stores can vote in one Region. */
+    public int possibleVoters(List<StoreView> candidates) {
+        int witnesses = (int) candidates.stream().filter(StoreView::isWitness).count();
+        int withRows = candidates.size() - witnesses;
+        return withRows + Math.min(witnesses, maxWitnesses(withRows));
+    }
+
     public boolean isWitness(Peer peer) {
         StoreView store = stores.get(peer.getStoreId());
         return store != null && store.isWitness();
@@ -181,15 +188,7 @@ public final class ClusterView {
      * keeps one voter until there are three Stores.
      */
     public int wantedVoters() {
-        int able = 0;
-        int witnesses = 0;
-        for (StoreView store : stores()) {
-            if (mayHavePeers(store)) {
-                able += store.isWitness() ? 0 : 1;
-                witnesses += store.isWitness() ? 1 : 0;
-            }
-        }
-        able += Math.min(witnesses, maxWitnesses(able));
+        int able = possibleVoters(stores().stream().filter(this::mayHavePeers).toList());
         int possible = Math.max(1, Math.min(policy.replicas(), able));
         return possible == 2 && policy.replicas() > 2 ? 1 : possible;
     }

@@ -1,0 +1,27 @@
+package org.flotilladb.server.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.flotilladb.server.cli.common.UsageException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AdminPasswordTest {
+    @Test
+    void passwordFileMustBePrivate(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("password"), "secret\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        assertTrue(assertThrows(UsageException.class, () -> AdminPassword.find(file, true))
+                .getMessage()
+                .contains("chmod 600"));
+
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        assertEquals("secret", AdminPassword.find(file, true));
+    }
+}
