@@ -17,7 +17,7 @@ import org.flotilladb.proto.netty.FrameCodec.Frame;
  * Connections without traffic cost nothing. Runs on the event loop of the connection.
  */
 final class SilenceDetector extends ChannelDuplexHandler {
-    /** The time after a write until the node must have sent something, and then the time for the answer to the probe. */
+    /** The time for the answer to the probe. The probe follows a write after a third of this time. */
     private static final long SILENT_MS = 3000;
 
     private static final Envelope PROBE = Envelope.newBuilder()
@@ -44,7 +44,7 @@ final class SilenceDetector extends ChannelDuplexHandler {
         if (!watching) {
             watching = true;
             heard = false;
-            later(context, () -> probeIfSilent(context));
+            later(context, silentMs / 3, () -> probeIfSilent(context));
         }
         context.write(message, promise);
     }
@@ -63,16 +63,16 @@ final class SilenceDetector extends ChannelDuplexHandler {
         // Through the whole pipeline, because this handler sees only bytes. `watching` is still set.
         context.channel()
                 .writeAndFlush(new Frame(probeId, PROBE), context.channel().voidPromise());
-        later(context, () -> {
+        later(context, silentMs, () -> {
             watching = false;
             if (!heard && context.channel().isActive()) {
-                context.fireExceptionCaught(new SilentConnectionException(2 * silentMs));
+                context.fireExceptionCaught(new SilentConnectionException(silentMs + silentMs / 3));
             }
         });
     }
 
-    private void later(ChannelHandlerContext context, Runnable task) {
-        context.executor().schedule(task, silentMs, TimeUnit.MILLISECONDS);
+    private static void later(ChannelHandlerContext context, long delayMs, Runnable task) {
+        context.executor().schedule(task, delayMs, TimeUnit.MILLISECONDS);
     }
 
     /** The node has sent nothing for this time, although it was asked. */

@@ -2,6 +2,7 @@ package org.flotilladb.proto.netty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -95,6 +96,16 @@ class TlsConnectionTest {
             assertContains(
                     "authority that this side does not trust",
                     request(server, "localhost", clientOf(new TestAuthority("foreign"), "correct")));
+        }
+    }
+
+    @Test
+    void serverRejectsExpiredClientCertificate() throws Exception {
+        try (NettyServer server = serve(node("localhost", YEAR))) {
+            CertificateFiles expired = authority.client(directory.resolve("client"), "SA", Duration.ofDays(-1));
+            String outcome = request(server, "localhost", new ClientSecurity(new TlsCertificates(expired), null));
+            // In TLS 1.3 the alert follows the handshake, so the client may see only the end of the connection.
+            assertNotEquals("accepted", outcome);
         }
     }
 

@@ -31,10 +31,11 @@ public final class TestAuthority {
     }
 
     public CertificateFiles client(Path directory, String user) throws Exception {
-        write(
-                directory,
-                "client",
-                valid(Duration.ofDays(100)).subject("CN=" + user).addExtendedKeyUsageClientAuth());
+        return client(directory, user, Duration.ofDays(100));
+    }
+
+    public CertificateFiles client(Path directory, String user, Duration validFor) throws Exception {
+        write(directory, "client", valid(validFor).subject("CN=" + user).addExtendedKeyUsageClientAuth());
         return CertificateFiles.ofClient(directory);
     }
 

@@ -299,40 +299,41 @@ public final class Transaction {
     }
 
     private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
-        TreeMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
-        List<byte[]> missing = new ArrayList<>();
-        for (byte[] key : keys) {
+        List<byte[]> values = Arrays.asList(new byte[keys.size()][]);
+        List<Integer> missing = new ArrayList<>();
+        for (int i = 0; i < keys.size(); i++) {
+            byte[] key = keys.get(i);
             WriteBuffer.Change own = merged ? buffer().get(key) : null;
             if (own != null && own.writes()) {
-                if (own.value() != null) {
-                    found.put(key, own.value());
-                }
+                values.set(i, own.value());
                 continue;
             }
             Read local = peeks && newest.isOn() ? newest.tryPeek(key) : tryGet(key);
             if (local == Read.NOT_SERVED) {
-                missing.add(key);
-            } else if (local.value() != null) {
-                found.put(key, local.value());
+                missing.add(i);
+            } else {
+                values.set(i, local.value());
             }
         }
         if (missing.isEmpty()) {
-            return CompletableFuture.completedFuture(
-                    keys.stream().map(found::get).toList());
+            return CompletableFuture.completedFuture(values);
         }
+        return fetchAll(missing.stream().map(keys::get).toList()).thenApply(fetched -> {
+            for (int i = 0; i < fetched.size(); i++) {
+                values.set(missing.get(i), fetched.get(i));
+            }
+            return values;
+        });
+    }
+
+    private CompletableFuture<List<byte[]>> fetchAll(List<byte[]> keys) {
         if (newest.isOn()) {
-            return newest.getAll(missing).thenApply(values -> {
-                for (int i = 0; i < missing.size(); i++) {
-                    if (values.get(i) != null) {
-                        found.put(missing.get(i), values.get(i));
-                    }
-                }
-                return keys.stream().map(found::get).toList();
-            });
+            return newest.getAll(keys);
         }
-        missing.sort(Arrays::compareUnsigned);
-        return readTs().thenCompose(ts -> reads.getAll(missing, ts, found))
-                .thenApply(v -> keys.stream().map(found::get).toList());
+        TreeMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
+        List<byte[]> sorted = keys.stream().sorted(Arrays::compareUnsigned).toList();
+        return readTs().thenCompose(ts -> reads.getAll(sorted, ts, found))
+                .thenApply(done -> keys.stream().map(found::get).toList());
     }
 
     /**

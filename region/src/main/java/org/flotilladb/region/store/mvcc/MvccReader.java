@@ -174,7 +174,7 @@ public final class MvccReader {
             int keys = 0;
             while (more) {
                 byte[] at = writes.key();
-                int prefixLength = MvccKeys.prefixLength(at);
+                int prefixLength = at.length - MvccKeys.SUFFIX_BYTES;
                 byte[] record = visible(at, prefixLength);
                 if (record != null) {
                     byte[] key = MvccKeys.userKey(at);

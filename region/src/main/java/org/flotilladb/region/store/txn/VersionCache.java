@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.flotilladb.region.runtime.KvReader.Pair;
 
@@ -14,8 +15,10 @@ import org.flotilladb.region.runtime.KvReader.Pair;
  * owner are never used again, regardless of later changes to the rows.
  */
 public final class VersionCache {
-    /** Larger versions are not cached. A key therefore needs about half a kilobyte at most. */
+    /** Few larger versions are cached. A key therefore needs about half a kilobyte at most. */
     private static final int MAX_VERSION_BYTES = 256;
+    /** Each query reads the version of the catalog, which is larger. */
+    private static final int MAX_LARGE_VERSIONS = 64;
 
     /**
      * A key and its newest version, or the fact that it has none. Immutable. Readers compare entries by identity, so
@@ -46,6 +49,10 @@ public final class VersionCache {
     }
 
     private final AtomicReferenceArray<Entry> slots;
+    /** The last large versions that readers have added, as a ring. */
+    private final AtomicReferenceArray<Entry> large = new AtomicReferenceArray<>(MAX_LARGE_VERSIONS);
+
+    private final AtomicInteger largeAdded = new AtomicInteger();
 
     /** @param keys the maximum number of keys; a power of two */
     public VersionCache(int keys) {
@@ -84,9 +91,17 @@ public final class VersionCache {
      * @param newest the newest version, or null if there is none
      */
     void found(Entry before, Object owner, byte[] stored, int prefixLength, Pair newest) {
-        if ((before == null || !before.changing) && isSmall(newest)) {
-            slots.compareAndSet(
-                    slot(stored, prefixLength), before, new Entry(owner, stored, prefixLength, newest, false));
+        if (before != null && before.changing) {
+            return;
+        }
+        Entry entry = new Entry(owner, stored, prefixLength, newest, false);
+        if (slots.compareAndSet(slot(stored, prefixLength), before, entry) && !isSmall(newest)) {
+            Entry oldest = large.getAndSet(Math.floorMod(largeAdded.getAndIncrement(), MAX_LARGE_VERSIONS), entry);
+            if (oldest != null) {
+                // Not null: a reader that has seen an empty slot long ago could then add an outdated version.
+                slots.compareAndSet(
+                        slot(oldest.key, oldest.prefixLength), oldest, new Entry(null, null, 0, null, false));
+            }
         }
     }
 
