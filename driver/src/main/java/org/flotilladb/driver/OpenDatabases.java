@@ -164,6 +164,7 @@ final class OpenDatabases {
                     url.plain(),
                     warning.isEmpty() ? null : new SQLWarning(warning, "01000"),
                     () -> requestTimestamp(keySpace),
+                    () -> keySpace.isInMemory() && hasOneUser(open),
                     () -> {
                         released(open);
                         onClose.run();
@@ -368,6 +369,12 @@ final class OpenDatabases {
         Integer seconds = open.database == null || open.node != null ? null : open.database.changedCloseDelay();
         if (seconds != null) {
             open.closeDelaySeconds = seconds;
+        }
+    }
+
+    private static boolean hasOneUser(Open open) {
+        synchronized (OPEN) {
+            return open.users == 1;
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.engine.SqlSession;
@@ -38,6 +39,7 @@ public final class FlotillaConnection implements Connection {
     private final StatementExecutor statements;
     private final String url;
     private final Runnable validation;
+    private final BooleanSupplier aloneInMemory;
     private final Runnable onClose;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Properties clientInfo = new Properties();
@@ -50,10 +52,17 @@ public final class FlotillaConnection implements Connection {
     /**
      * @param warnings the initial warnings, or null
      * @param validation sends a request to the cluster and throws if there is no response
+     * @param aloneInMemory whether the database is in memory and has no other connection
      * @param onClose runs once when the connection is closed
      */
     public FlotillaConnection(
-            SqlSession session, String url, SQLWarning warnings, Runnable validation, Runnable onClose) {
+            SqlSession session,
+            String url,
+            SQLWarning warnings,
+            Runnable validation,
+            BooleanSupplier aloneInMemory,
+            Runnable onClose) {
+        this.aloneInMemory = aloneInMemory;
         this.session = session;
         this.statements = new StatementExecutor(session);
         this.url = url;
@@ -67,6 +76,10 @@ public final class FlotillaConnection implements Connection {
             throw new SQLNonTransientConnectionException("The connection is closed.", "08003", 90007);
         }
         return session;
+    }
+
+    boolean isAloneInMemory() {
+        return aloneInMemory.getAsBoolean();
     }
 
     private Connection h2() throws SQLException {

@@ -88,6 +88,11 @@ class FlotillaStatement implements Statement {
     }
 
     private <T> T runText(String sql, TextWork<T> work) throws SQLException {
+        if (UnsupportedStatements.isShutdown(sql) && connection.isAloneInMemory()) {
+            T result = runText("SET DB_CLOSE_DELAY 0", work);
+            connection.close();
+            return result;
+        }
         String text = CsvCalls.forH2(sql);
         return run(text, h2 -> work.run(h2, text));
     }

@@ -33,7 +33,15 @@ final class UnsupportedStatements {
     private static final Pattern FIRST_WORDS = Pattern.compile(
             "(?:^|;) *(SHUTDOWN|BACKUP|SET +(?:EXCLUSIVE|AUTHENTICATOR|CLUSTER))\\b", Pattern.CASE_INSENSITIVE);
 
+    private static final Pattern SHUTDOWN =
+            Pattern.compile("\\s*+SHUTDOWN(\\s+(IMMEDIATELY|COMPACT|DEFRAG))?[\\s;]*", Pattern.CASE_INSENSITIVE);
+
     private UnsupportedStatements() {}
+
+    /** Whether the text is one SHUTDOWN. The only connection of a database in memory may run it. */
+    static boolean isShutdown(String sql) {
+        return sql != null && SHUTDOWN.matcher(sql).matches();
+    }
 
     /** Throws if the text contains a rejected statement. Checks the first words of each statement. */
     static void check(String sql) throws SQLException {

@@ -105,6 +105,8 @@ public final class ClusterKeySpaces {
     /** Waits until the cluster serves requests and the client knows its id. */
     private static void awaitCluster(
             List<String> hosts, ClientHandshake handshake, ClusterIdentityCheck check, TransactionClient client) {
+        // Requested before the wait, so that the two timeouts do not add up.
+        CompletableFuture<Long> first = client.placement().timestamp();
         check.await();
         // While a new cluster starts, it briefly serves connections that were opened before it had an id.
         for (int i = 0; i == 0 || handshake.clusterId() == 0; i++) {
@@ -113,7 +115,7 @@ public final class ClusterKeySpaces {
                         KeySpaceException.Kind.UNAVAILABLE,
                         "The cluster at " + String.join(",", hosts) + " is starting: connect again.");
             }
-            BlockingCalls.await(client.placement().timestamp());
+            BlockingCalls.await(i == 0 ? first : client.placement().timestamp());
         }
         check.rejectOtherClusters();
     }

@@ -60,6 +60,13 @@ class OpenDatabasesTest {
     }
 
     @Test
+    void shutdownByLastConnectionEndsDatabaseInMemory() throws SQLException {
+        String url = "jdbc:flotilla:mem:shutDown;DB_CLOSE_DELAY=-1";
+        run(url, "CREATE TABLE t (id INT)", "SHUTDOWN");
+        run(url, "CREATE TABLE t (id INT)", "shutdown immediately;");
+    }
+
+    @Test
     void closeDelayIsStoredInDirectory(@TempDir Path folder) throws SQLException {
         String url = "jdbc:flotilla:file:" + folder.resolve("delayed");
         run(url, "SET DB_CLOSE_DELAY 3600");

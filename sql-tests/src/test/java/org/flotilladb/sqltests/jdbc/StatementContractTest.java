@@ -350,12 +350,31 @@ class StatementContractTest {
                 "SET CLUSTER ''"
             })
     void statementsThatAffectAllConnectionsAreRejected(String sql) throws SQLException {
-        SQLException e = assertThrows(SQLException.class, () -> statement.execute(sql));
+        SQLException e;
+        try (Connection other =
+                DriverManager.getConnection(connection.getMetaData().getURL())) {
+            e = assertThrows(SQLException.class, () -> statement.execute(sql));
+        }
         assertEquals(50100, e.getErrorCode(), e.toString());
         assertTrue(e.getMessage().contains("does not exist here: "), e.getMessage());
         assertThrows(SQLException.class, () -> connection.prepareStatement(sql));
         assertThrows(SQLException.class, () -> connection.prepareCall(sql));
         assertEquals(List.of("0"), values("SELECT COUNT(*) FROM t"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "LOCAL TEMPORARY", "GLOBAL TEMPORARY"})
+    void withClauseUsesNewParameters(String kind) throws SQLException {
+        statement.execute("CREATE " + kind + " TABLE picked (n INT) AS VALUES 1, 7");
+        try (PreparedStatement sum = connection.prepareStatement(
+                "WITH x AS (SELECT n FROM picked WHERE n = ?) SELECT (SELECT SUM(n) FROM x)")) {
+            for (int n : new int[] {1, 7}) {
+                sum.setInt(1, n);
+                ResultSet rows = sum.executeQuery();
+                assertTrue(rows.next());
+                assertEquals(n, rows.getInt(1));
+            }
+        }
     }
 
     @Test

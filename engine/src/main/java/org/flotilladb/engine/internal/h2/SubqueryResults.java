@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import org.h2.engine.Database;
+import org.h2.mvstore.db.MVTable;
 import org.h2.table.Table;
 
 /**
@@ -43,6 +44,18 @@ public final class SubqueryResults {
             RUNNING.remove();
         } else {
             RUNNING.set(outer);
+        }
+    }
+
+    /**
+     * Makes H2 forget the results of earlier statements for temporary tables. It would reuse them although a parameter in a
+     * WITH clause has changed (issue 4228 of H2).
+     */
+    public static void forget(Iterable<Table> temporaries) {
+        for (Table table : temporaries) {
+            if (table instanceof MVTable stored) {
+                stored.setModificationDataId(table.getDatabase().getNextModificationDataId());
+            }
         }
     }
 

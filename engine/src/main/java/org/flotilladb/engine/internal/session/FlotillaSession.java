@@ -15,6 +15,7 @@ import org.flotilladb.engine.internal.h2.ErrorAdvice;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.SubqueryResults;
+import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -164,6 +165,10 @@ public final class FlotillaSession implements SqlSession {
         checkOpen();
         checkFeatures(sql);
         database.statistics().used();
+        SubqueryResults.forget(h2Session().getLocalTempTables());
+        if (mirror().temporaries().mayName(sql)) {
+            SubqueryResults.forget(TemporaryTableCopier.global(mirror().database()));
+        }
         NewestReadExecutor.Done<T> done = newestReads.run(sql, work);
         if (done != null) {
             return done.result();
