@@ -87,7 +87,7 @@ public final class RemoteNewestReader {
         request.setBeside(besideKey);
         return route.thenCompose(found -> {
             CompletableFuture<ReadNewestResponse> result = new CompletableFuture<>();
-            Peer nearest = client.replicas().nearest(found.region());
+            Peer nearest = client.replicas().nearest(found.region(), found.leaderStoreId());
             sendTo(found, nearest, request, result, nearest.getStoreId() != found.leaderStoreId());
             return result;
         });

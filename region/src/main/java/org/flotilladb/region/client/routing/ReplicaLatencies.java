@@ -29,8 +29,11 @@ public final class ReplicaLatencies {
         return null;
     }
 
-    /** The replica for the next read. A replica without measurements counts as the nearest. */
-    public Peer nearest(Region region) {
+    /**
+     * The replica for the next read. A replica without measurements counts as the nearest. Another replica than the leader must be twice as fast: reads that alternate
+     * between equal replicas share fewer packets and find less in the caches.
+     */
+    public Peer nearest(Region region, long leaderStoreId) {
         long read = reads.incrementAndGet();
         if (read % EXPLORATION_INTERVAL == 0) {
             return region.getPeers((int) (read / EXPLORATION_INTERVAL % region.getPeersCount()));
@@ -41,7 +44,8 @@ public final class ReplicaLatencies {
                 nearest = peer;
             }
         }
-        return nearest;
+        Peer leader = onStore(region, leaderStoreId);
+        return leader == null || 2 * latencyNs(nearest) < latencyNs(leader) ? nearest : leader;
     }
 
     private long latencyNs(Peer peer) {

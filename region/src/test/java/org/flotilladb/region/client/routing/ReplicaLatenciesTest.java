@@ -1,0 +1,22 @@
+package org.flotilladb.region.client.routing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.Region;
+import org.junit.jupiter.api.Test;
+
+class ReplicaLatenciesTest {
+    @Test
+    void readsLeaveLeaderOnlyForMuchFasterReplica() {
+        ReplicaLatencies latencies = new ReplicaLatencies();
+        Region.Builder region = Region.newBuilder();
+        for (long store = 1; store <= 3; store++) {
+            region.addPeers(Peer.newBuilder().setStoreId(store));
+            latencies.answered(store, store * 1000);
+        }
+
+        assertEquals(2, latencies.nearest(region.build(), 2).getStoreId());
+        assertEquals(1, latencies.nearest(region.build(), 3).getStoreId());
+    }
+}
