@@ -8,6 +8,7 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.MessageToByteEncoder;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteOrder;
@@ -98,7 +99,11 @@ final class FrameCodec {
             if (size > MAX_ENVELOPE_BYTES) {
                 throw new IOException("a message of " + size + " bytes is above the limit of " + MAX_ENVELOPE_BYTES);
             }
-            return context.alloc().ioBuffer(LENGTH_BYTES + ID_BYTES + size);
+            int frameBytes = LENGTH_BYTES + ID_BYTES + size;
+            // The JDK encrypts arrays, and would first copy a direct buffer into one.
+            return context.pipeline().get(SslHandler.class) == null
+                    ? context.alloc().ioBuffer(frameBytes)
+                    : context.alloc().heapBuffer(frameBytes);
         }
 
         @Override

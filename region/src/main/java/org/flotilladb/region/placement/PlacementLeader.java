@@ -84,7 +84,9 @@ final class PlacementLeader {
     /** Called when this peer is the leader and has applied an entry of its term. */
     void begin(long term) {
         long nowNs = clock.nanoTime();
-        LOG.info("This node leads the Placement Driver in term {}", term);
+        if (state.members() != null && state.members().getPeersCount() > 1) {
+            LOG.info("This node leads the Placement Driver in term {}", term);
+        }
         leads = true;
         changing.clear();
         joining.clear();

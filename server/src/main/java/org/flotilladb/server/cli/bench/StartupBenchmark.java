@@ -83,7 +83,8 @@ public final class StartupBenchmark {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 if (line.equals(READY)) {
                     firstMs = (System.nanoTime() - startNs) / 1e6;
-                } else {
+                } else if (line.matches("[\\d.E-]+")) {
+                    // Other lines come from the logging library of the driver.
                     furtherMs.add(Double.valueOf(line));
                 }
             }
