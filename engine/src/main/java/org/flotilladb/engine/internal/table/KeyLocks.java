@@ -117,7 +117,6 @@ public final class KeyLocks {
     void readingBegins() {
         // The second call comes from the statement of a trigger.
         writesByKey &= !isReading;
-        
         isReading = true;
         newerRowFound = false;
     }
