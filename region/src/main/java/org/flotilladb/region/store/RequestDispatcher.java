@@ -166,7 +166,7 @@ final class RequestDispatcher {
             loop.submit(() -> {
                 RegionPeer peer = regions.get(request.getContext().getRegionId());
                 if (peer != null) {
-                    peer.load().sampled(TimestampRequests.keyOf(request));
+                    peer.load().sampled(TimestampRequests.keyOf(request), SAMPLED_READS);
                 }
             });
         }

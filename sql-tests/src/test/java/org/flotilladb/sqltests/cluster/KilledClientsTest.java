@@ -62,6 +62,7 @@ class KilledClientsTest {
             "LIST_STORES",
             "LIST_REGIONS",
             "LIST_OPERATORS",
+            "AUDIT",
             "SPLIT_AT",
             "MOVE_LEADER",
             "MOVE_PEER",

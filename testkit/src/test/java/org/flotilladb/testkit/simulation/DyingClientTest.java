@@ -59,6 +59,7 @@ class DyingClientTest {
             "LIST_STORES",
             "LIST_REGIONS",
             "LIST_OPERATORS",
+            "AUDIT",
             "SPLIT_AT",
             "MOVE_LEADER",
             "MOVE_PEER",

@@ -194,8 +194,10 @@ public final class RegionLoad {
         }
     }
 
-    /** Adds the key of a read that is counted already, and that stands for many. */
-    public void sampled(ByteString key) {
+    /** Counts reads outside the loop as requests instead of local reads, because only requests cause a split. */
+    public void sampled(ByteString key, int count) {
+        readRequests += count;
+        localReads.add(-count);
         for (int i = 0; i < SAMPLED_OF; i++) {
             sample(key);
         }
