@@ -32,7 +32,7 @@ public final class TimestampLimit {
     private final Clock clock;
     private final Consumer<LongConsumer> ask;
     private volatile long knownMs;
-    private long knownAtNs;
+    private volatile long knownAtNs;
     private boolean asked;
     private long askedAtNs;
     /** The time since which requests have had no response. */
@@ -77,7 +77,8 @@ public final class TimestampLimit {
     /** Whether the request is allowed even if no time has passed since the last known timestamp. Any thread. */
     public boolean isKnownToAllow(RegionRequest request) {
         long newest = newest(request);
-        return newest >= 0 && isWithin(newest, 0);
+        // Only the loop can refresh an old timestamp.
+        return newest >= 0 && isWithin(newest, 0) && clock.nanoTime() - knownAtNs <= STALE_NS;
     }
 
     private boolean isWithin(long timestamp, long elapsedNs) {
