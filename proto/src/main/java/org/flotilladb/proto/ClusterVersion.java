@@ -21,8 +21,14 @@ public final class ClusterVersion {
     /** Stores without rows. An older Placement Driver would count them as copies. */
     public static final int WITNESSES = 1;
 
+    /** Scans whose filters, projections and aggregates the Store evaluates, and index scans that return rows. */
+    public static final int STORE_EVALUATION = 2;
+
+    /** Commits over several Regions that are decided by their prewrites. An older release would roll their locks back. */
+    public static final int ASYNC_COMMIT = 2;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 1;
+    public static final int HIGHEST = 2;
 
     private ClusterVersion() {}
 }
