@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.buffer;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
@@ -14,10 +15,16 @@ public final class SchemaVersions {
     private final TreeMap<byte[], Plan> byPrefix = new TreeMap<>(Arrays::compareUnsigned);
 
     /** @param mark the savepoint position before the first write of the plan */
-    private record Plan(long readTs, long mark) {}
+    private record Plan(Fence fence, long mark) {}
 
     public void add(byte[] prefix, long readTs, long mark) {
-        byPrefix.putIfAbsent(prefix, new Plan(readTs, mark));
+        if (!byPrefix.containsKey(prefix)) {
+            Fence fence = Fence.newBuilder()
+                    .setPrefix(ProtoBytes.wrap(prefix))
+                    .setTimestamp(readTs)
+                    .build();
+            byPrefix.put(prefix, new Plan(fence, mark));
+        }
     }
 
     /** Removes the plans after a savepoint position, except plans with remaining locks. */
@@ -26,11 +33,10 @@ public final class SchemaVersions {
     }
 
     public List<Fence> list() {
-        return byPrefix.entrySet().stream()
-                .map(each -> Fence.newBuilder()
-                        .setPrefix(ProtoBytes.wrap(each.getKey()))
-                        .setTimestamp(each.getValue().readTs)
-                        .build())
-                .toList();
+        List<Fence> fences = new ArrayList<>(byPrefix.size());
+        for (Plan plan : byPrefix.values()) {
+            fences.add(plan.fence);
+        }
+        return fences;
     }
 }

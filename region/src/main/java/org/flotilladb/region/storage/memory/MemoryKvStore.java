@@ -221,6 +221,9 @@ public final class MemoryKvStore implements KvStore {
         private final byte[] upper;
         private int depth;
 
+        /** A leaf whose keys are all below the upper bound, or null. */
+        private Node openLeaf;
+
         TreeCursor(Node root, byte[] lower, byte[] upper) {
             this.root = root;
             this.lower = lower;
@@ -272,11 +275,14 @@ public final class MemoryKvStore implements KvStore {
 
         @Override
         public boolean next() {
-            index[depth]++;
-            if (index[depth] < path[depth].size) {
-                return inBounds();
+            Node leaf = path[depth];
+            if (++index[depth] >= leaf.size) {
+                return nextLeaf() && inBounds();
             }
-            return nextLeaf() && inBounds();
+            if (leaf != openLeaf && (upper == null || Arrays.compareUnsigned(leaf.keys[leaf.size - 1], upper) < 0)) {
+                openLeaf = leaf;
+            }
+            return leaf == openLeaf || inBounds();
         }
 
         @Override

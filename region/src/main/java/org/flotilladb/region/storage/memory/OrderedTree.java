@@ -18,49 +18,144 @@ final class OrderedTree {
         byte[][] values;
         Node[] children;
 
+        /** The length of a prefix that all keys of this node have. */
+        private int prefixLength;
+
+        /** The four bytes after the prefix of each key. A search compares them, and so avoids a cache miss for each key. */
+        private int[] heads;
+
+        /** Whether {@code keys} and {@code heads} also belong to the node that this one is a copy of. */
+        private boolean sharesKeys;
+
         boolean leaf() {
             return children == null;
+        }
+
+        private int keyCount() {
+            return leaf() ? size : size - 1;
+        }
+
+        private void ownKeys() {
+            if (sharesKeys) {
+                sharesKeys = false;
+                keys = keys.clone();
+                heads = heads.clone();
+            }
+        }
+
+        /** Computes the prefix and all heads again. */
+        private void indexKeys() {
+            int count = keyCount();
+            if (count > 0) {
+                int differsAt = Arrays.mismatch(keys[0], keys[count - 1]);
+                prefixLength = differsAt < 0 ? keys[0].length : differsAt;
+            }
+            for (int i = 0; i < count; i++) {
+                heads[i] = head(keys[i], prefixLength);
+            }
+        }
+
+        /** Inserts a key. {@code size} counts it already. */
+        private void insertKey(int at, byte[] key) {
+            ownKeys();
+            int others = keyCount() - 1;
+            // A key between two others has their prefix.
+            boolean hasPrefix = others > 0 && ((at > 0 && at < others) || comparePrefix(key, 0) == 0);
+            System.arraycopy(keys, at, keys, at + 1, others - at);
+            keys[at] = key;
+            if (hasPrefix) {
+                System.arraycopy(heads, at, heads, at + 1, others - at);
+                heads[at] = head(key, prefixLength);
+            } else {
+                indexKeys();
+            }
+        }
+
+        /** Removes a key. {@code size} still counts it. */
+        private void removeKey(int at) {
+            ownKeys();
+            int last = keyCount() - 1;
+            System.arraycopy(keys, at + 1, keys, at, last - at);
+            System.arraycopy(heads, at + 1, heads, at, last - at);
+            keys[last] = null;
+        }
+
+        private int comparePrefix(byte[] key, int at) {
+            return Arrays.compareUnsigned(key, 0, Math.min(key.length, prefixLength), keys[at], 0, prefixLength);
+        }
+
+        /** The number of keys below {@code key}, or at or below it. */
+        private int countBelow(byte[] key, boolean orEqual) {
+            int count = keyCount();
+            if (count == 0) {
+                return 0;
+            }
+            int head = head(key, prefixLength);
+            int low = 0;
+            while (low < count && heads[low] < head) {
+                low++;
+            }
+            // The caller usually reads this key next, so the comparison costs no additional cache miss.
+            int order = comparePrefix(key, Math.min(low, count - 1));
+            if (order != 0) {
+                return order < 0 ? 0 : count;
+            }
+            int high = low;
+            while (high < count && heads[high] == head) {
+                high++;
+            }
+            while (low < high) {
+                int middle = (low + high) >>> 1;
+                order = Arrays.compareUnsigned(keys[middle], key);
+                if (order < 0 || (orEqual && order == 0)) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low;
         }
     }
 
     private OrderedTree() {}
 
-    static Node emptyLeaf(long edit) {
+    /** Four bytes of a key, padded with zeros, as a number whose signed order is the order of the bytes. */
+    private static int head(byte[] key, int from) {
+        int head = 0;
+        for (int i = from; i < from + Integer.BYTES; i++) {
+            head = head << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
+        }
+        return head ^ Integer.MIN_VALUE;
+    }
+
+    private static Node emptyNode(long edit) {
         Node node = new Node();
         node.edit = edit;
         node.keys = new byte[MAX][];
+        node.heads = new int[MAX];
+        return node;
+    }
+
+    static Node emptyLeaf(long edit) {
+        Node node = emptyNode(edit);
         node.values = new byte[MAX][];
+        return node;
+    }
+
+    private static Node emptyInner(long edit) {
+        Node node = emptyNode(edit);
+        node.children = new Node[MAX];
         return node;
     }
 
     /** The index of the first key at or above {@code key} in a leaf. */
     static int lowerBound(Node leaf, byte[] key) {
-        int low = 0;
-        int high = leaf.size;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(leaf.keys[middle], key) < 0) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
+        return leaf.countBelow(key, false);
     }
 
     /** The index of the child of an inner node that may contain {@code key}. {@code size} is the number of children. */
     static int childIndex(Node inner, byte[] key) {
-        int low = 0;
-        int high = inner.size - 1;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(inner.keys[middle], key) <= 0) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
+        return inner.countBelow(key, true);
     }
 
     static byte[] get(Node root, byte[] key) {
@@ -102,14 +197,11 @@ final class OrderedTree {
         if (right == null) {
             return own;
         }
-        Node top = new Node();
-        top.edit = edit;
-        top.keys = new byte[MAX][];
-        top.children = new Node[MAX];
+        Node top = emptyInner(edit);
         top.children[0] = own;
         top.children[1] = right;
-        top.keys[0] = smallest(right);
         top.size = 2;
+        top.insertKey(0, smallest(right));
         return top;
     }
 
@@ -133,7 +225,10 @@ final class OrderedTree {
         Node copy = new Node();
         copy.edit = edit;
         copy.size = node.size;
-        copy.keys = node.keys.clone();
+        copy.keys = node.keys;
+        copy.heads = node.heads;
+        copy.prefixLength = node.prefixLength;
+        copy.sharesKeys = true;
         if (node.leaf()) {
             copy.values = node.values.clone();
         } else {
@@ -160,11 +255,12 @@ final class OrderedTree {
                     at = lowerBound(right, key);
                 }
             }
-            System.arraycopy(target.keys, at, target.keys, at + 1, target.size - at);
+
             System.arraycopy(target.values, at, target.values, at + 1, target.size - at);
-            target.keys[at] = key;
+
             target.values[at] = value;
             target.size++;
+            target.insertKey(at, key);
             return right;
         }
         int index = childIndex(node, key);
@@ -186,16 +282,15 @@ final class OrderedTree {
             }
         }
         System.arraycopy(target.children, at, target.children, at + 1, target.size - at);
-        if (target.size - at > 0) {
-            System.arraycopy(target.keys, at - 1, target.keys, at, target.size - at);
-        }
+
         target.children[at] = extra;
-        target.keys[at - 1] = smallest(extra);
         target.size++;
+        target.insertKey(at - 1, smallest(extra));
         return right;
     }
 
     private static Node splitLeaf(Node node, int cut, long edit) {
+        node.ownKeys();
         Node right = emptyLeaf(edit);
         right.size = node.size - cut;
         System.arraycopy(node.keys, cut, right.keys, 0, right.size);
@@ -203,20 +298,22 @@ final class OrderedTree {
         Arrays.fill(node.keys, cut, node.size, null);
         Arrays.fill(node.values, cut, node.size, null);
         node.size = cut;
+        node.indexKeys();
+        right.indexKeys();
         return right;
     }
 
     private static Node splitInner(Node node, int cut, long edit) {
-        Node right = new Node();
-        right.edit = edit;
-        right.keys = new byte[MAX][];
-        right.children = new Node[MAX];
+        node.ownKeys();
+        Node right = emptyInner(edit);
         right.size = node.size - cut;
         System.arraycopy(node.children, cut, right.children, 0, right.size);
         System.arraycopy(node.keys, cut, right.keys, 0, right.size - 1);
         Arrays.fill(node.children, cut, node.size, null);
         Arrays.fill(node.keys, cut - 1, node.size - 1, null);
         node.size = cut;
+        node.indexKeys();
+        right.indexKeys();
         return right;
     }
 
@@ -232,10 +329,10 @@ final class OrderedTree {
     private static void delete(Node node, byte[] key, long edit) {
         if (node.leaf()) {
             int at = lowerBound(node, key);
-            System.arraycopy(node.keys, at + 1, node.keys, at, node.size - at - 1);
+            node.removeKey(at);
             System.arraycopy(node.values, at + 1, node.values, at, node.size - at - 1);
             node.size--;
-            node.keys[node.size] = null;
+
             node.values[node.size] = null;
             return;
         }
@@ -247,10 +344,9 @@ final class OrderedTree {
             return;
         }
         System.arraycopy(node.children, index + 1, node.children, index, node.size - index - 1);
-        int keyAt = Math.max(0, index - 1);
+
         if (node.size > 1) {
-            System.arraycopy(node.keys, keyAt + 1, node.keys, keyAt, node.size - 2 - keyAt);
-            node.keys[node.size - 2] = null;
+            node.removeKey(Math.max(0, index - 1));
         }
         node.size--;
         node.children[node.size] = null;

@@ -394,6 +394,11 @@ public final class RocksKvStore implements KvStore {
 
     /** Counts as a native call until it is closed. */
     private final class RocksCursor implements KvCursor {
+        private static final int BUFFER_BYTES = 256;
+
+        /** To fill an array and copy it is faster than to allocate one in native code. */
+        private final byte[] buffer = new byte[BUFFER_BYTES];
+
         private final int slot = users.enter();
         private final ReadOptions options = verifying();
         private final Slice lowerSlice;
@@ -433,8 +438,9 @@ public final class RocksKvStore implements KvStore {
                 }
                 return false;
             }
-            key = iterator.key();
-            return lower == null || Arrays.compareUnsigned(key, lower) >= 0;
+            int length = iterator.key(buffer);
+            key = length <= buffer.length ? Arrays.copyOf(buffer, length) : iterator.key();
+            return true;
         }
 
         @Override
@@ -477,7 +483,8 @@ public final class RocksKvStore implements KvStore {
 
         @Override
         public byte[] value() {
-            return iterator.value();
+            int length = iterator.value(buffer);
+            return length <= buffer.length ? Arrays.copyOf(buffer, length) : iterator.value();
         }
 
         @Override

@@ -1,5 +1,8 @@
 package org.flotilladb.region.store.mvcc;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -15,6 +18,7 @@ import java.util.Arrays;
  */
 public final class MvccKeys {
     private static final int END_BYTES = 2;
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /** The length of a timestamp suffix. */
     public static final int SUFFIX_BYTES = 8;
@@ -102,13 +106,15 @@ public final class MvccKeys {
 
     /** The user key in a key of any family. */
     public static byte[] userKey(byte[] stored) {
-        int end = prefixLength(stored) - END_BYTES;
+        return userKey(stored, prefixLength(stored));
+    }
+
+    /** Like {@link #userKey(byte[])}, for a caller that knows the {@link #prefixLength}. */
+    static byte[] userKey(byte[] stored, int prefixLength) {
+        int end = prefixLength - END_BYTES;
         int escaped = 0;
         for (int i = 0; i < end; i++) {
-            if (stored[i] == 0) {
-                escaped++;
-                i++;
-            }
+            escaped += stored[i] == 0 ? 1 : 0;
         }
         if (escaped == 0) {
             return Arrays.copyOf(stored, end);
@@ -144,17 +150,17 @@ public final class MvccKeys {
         return other.length >= prefixLength && Arrays.equals(stored, 0, prefixLength, other, 0, prefixLength);
     }
 
+    /** Like {@link #sameKey}, for two keys of the family WRITE. Adjacent keys usually differ in their last byte. */
+    static boolean isVersionOf(byte[] version, int prefixLength, byte[] other) {
+        int last = Math.max(0, prefixLength - END_BYTES - 1);
+        return other.length == version.length && other[last] == version[last] && sameKey(version, prefixLength, other);
+    }
+
     static void putLong(byte[] bytes, int at, long value) {
-        for (int i = 7; i >= 0; i--) {
-            bytes[at + 7 - i] = (byte) (value >>> (8 * i));
-        }
+        LONGS.set(bytes, at, value);
     }
 
     static long getLong(byte[] bytes, int at) {
-        long value = 0;
-        for (int i = 0; i < 8; i++) {
-            value = value << 8 | (bytes[at + i] & 0xff);
-        }
-        return value;
+        return (long) LONGS.get(bytes, at);
     }
 }

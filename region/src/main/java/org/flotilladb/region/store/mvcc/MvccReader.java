@@ -149,6 +149,13 @@ public final class MvccReader {
         /** The maximum number of keys that are examined for one page, including keys without a visible row. */
         private static final int MAX_KEYS = 16_384;
 
+        private static final int MAX_FIRST_CAPACITY = 256;
+
+        /** After so many versions of one key, a seek is cheaper than further steps. */
+        private static final int STEPS_BEFORE_SEEK = 4;
+
+        private static final byte[] NO_VALUE = new byte[0];
+
         private final KvReader reader;
         private final KvCursor writes;
         private final byte[] lower;
@@ -168,24 +175,19 @@ public final class MvccReader {
         }
 
         Page run(int limit, int maxBytes) {
-            List<Pair> rows = new ArrayList<>();
+            List<Pair> rows = new ArrayList<>(Math.min(limit, MAX_FIRST_CAPACITY));
             more = reverse ? writes.seekBefore(null) : writes.seek(lower);
             long bytes = 0;
             int keys = 0;
             while (more) {
                 byte[] at = writes.key();
                 int prefixLength = at.length - MvccKeys.SUFFIX_BYTES;
-                byte[] record = visible(at, prefixLength);
+                byte[] record = reverse ? visibleBackward(at, prefixLength) : visibleForward(at, prefixLength);
                 if (record != null) {
-                    byte[] key = MvccKeys.userKey(at);
-                    byte[] value = keysOnly ? new byte[0] : valueOf(reader, key, record);
+                    byte[] key = MvccKeys.userKey(at, prefixLength);
+                    byte[] value = keysOnly ? NO_VALUE : valueOf(reader, key, record);
                     rows.add(new Pair(key, value));
                     bytes += key.length + value.length;
-                }
-                if (reverse) {
-                    toPreviousKey(at, prefixLength);
-                } else {
-                    toNextKey(at, prefixLength);
                 }
                 keys++;
                 if (more && (rows.size() >= limit || bytes >= maxBytes || keys >= MAX_KEYS)) {
@@ -195,52 +197,59 @@ public final class MvccReader {
             return new Page(rows, null, null);
         }
 
-        /** The newest PUT of the key at or below the timestamp, or null. */
-        private byte[] visible(byte[] at, int prefixLength) {
-            if (reverse) {
-                byte[] from = Arrays.copyOf(at, prefixLength + MvccKeys.SUFFIX_BYTES);
-                byte[] end = MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength));
-                long ts = readTs;
-                while (true) {
-                    MvccKeys.putLong(from, prefixLength, ~ts);
-                    Pair version = reader.first(Family.WRITE, from, end);
-                    if (version == null || WriteRecord.isDelete(version.value())) {
-                        return null;
-                    }
-                    if (!WriteRecord.isLock(version.value())) {
-                        return version.value();
-                    }
-                    ts = WriteRecord.changedTs(version.value(), MvccKeys.commitTs(version.key()));
-                }
-            }
-            int steps = 0;
-            while (more && MvccKeys.sameKey(at, prefixLength, writes.key())) {
-                long ts = MvccKeys.commitTs(writes.key());
+        /** Returns the newest PUT of the key at or below the timestamp, or null. Moves to the next key. */
+        private byte[] visibleForward(byte[] at, int prefixLength) {
+            byte[] version = at;
+            for (int steps = 1; version != null; steps++) {
+                long ts = MvccKeys.commitTs(version);
                 // Each call of value() copies the record out of RocksDB.
                 byte[] record = ts <= readTs ? writes.value() : null;
                 if (record != null && !WriteRecord.isLock(record)) {
+                    toNextKey(at, prefixLength);
                     return WriteRecord.isDelete(record) ? null : record;
                 }
-                if (++steps % 4 == 0) {
-                    byte[] to = Arrays.copyOf(at, prefixLength + MvccKeys.SUFFIX_BYTES);
+                if (steps % STEPS_BEFORE_SEEK == 0) {
+                    byte[] to = at.clone();
                     MvccKeys.putLong(to, prefixLength, ~(record == null ? readTs : WriteRecord.changedTs(record, ts)));
                     more = writes.seek(to);
                 } else {
                     more = writes.next();
                 }
+                version = isOnKey(at, prefixLength) ? writes.key() : null;
             }
             return null;
         }
 
+        private boolean isOnKey(byte[] at, int prefixLength) {
+            return more && MvccKeys.isVersionOf(at, prefixLength, writes.key());
+        }
+
         private void toNextKey(byte[] at, int prefixLength) {
-            for (int i = 0; more && i < 4; i++) {
-                if (!MvccKeys.sameKey(at, prefixLength, writes.key())) {
+            for (int i = 0; i < STEPS_BEFORE_SEEK; i++) {
+                more = writes.next();
+                if (!isOnKey(at, prefixLength)) {
                     return;
                 }
-                more = writes.next();
             }
-            if (more && MvccKeys.sameKey(at, prefixLength, writes.key())) {
-                more = writes.seek(MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength)));
+            more = writes.seek(MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength)));
+        }
+
+        /** Like {@link #visibleForward}, but moves to the previous key. */
+        private byte[] visibleBackward(byte[] at, int prefixLength) {
+            toPreviousKey(at, prefixLength);
+            byte[] from = at.clone();
+            byte[] end = MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength));
+            long ts = readTs;
+            while (true) {
+                MvccKeys.putLong(from, prefixLength, ~ts);
+                Pair version = reader.first(Family.WRITE, from, end);
+                if (version == null || WriteRecord.isDelete(version.value())) {
+                    return null;
+                }
+                if (!WriteRecord.isLock(version.value())) {
+                    return version.value();
+                }
+                ts = WriteRecord.changedTs(version.value(), MvccKeys.commitTs(version.key()));
             }
         }
 

@@ -41,17 +41,20 @@ public final class PeerFences {
     /** Whether a fence was raised after one of these plans was made. */
     public boolean rejects(List<Fence> plans) {
         Region region = peer.region();
-        boolean none = region.getFencesCount() == 0 && region.getFencedBefore() == 0 && proposed.isEmpty();
-        return !none
-                && !failPoints.hit("fence-unchecked")
-                && plans.stream()
-                        .anyMatch(plan -> plan.getTimestamp() < region.getFencedBefore()
-                                || isOlder(plan, region.getFencesList())
-                                || isOlder(plan, proposed));
+        for (int i = 0; i < plans.size(); i++) {
+            Fence plan = plans.get(i);
+            if (plan.getTimestamp() < region.getFencedBefore()
+                    || isOlder(plan, region.getFencesList())
+                    || isOlder(plan, proposed)) {
+                return !failPoints.hit("fence-unchecked");
+            }
+        }
+        return false;
     }
 
     private static boolean isOlder(Fence plan, List<Fence> fences) {
-        for (Fence fence : fences) {
+        for (int i = 0; i < fences.size(); i++) {
+            Fence fence = fences.get(i);
             if (plan.getTimestamp() < fence.getTimestamp() && plan.getPrefix().equals(fence.getPrefix())) {
                 return true;
             }
