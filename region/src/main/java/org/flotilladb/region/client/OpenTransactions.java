@@ -2,6 +2,7 @@ package org.flotilladb.region.client;
 
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.proto.AnnounceRequest;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -23,6 +24,9 @@ final class OpenTransactions {
 
     /** Start timestamps in several sets, each guarded by itself, to reduce contention. */
     private final TreeSet<?>[] stripes = new TreeSet<?>[STRIPES];
+
+    /** The transactions that may have a start timestamp and are not registered yet. */
+    private final AtomicInteger requesting = new AtomicInteger();
 
     /** Whether a report is scheduled or in progress. */
     private final AtomicBoolean reporting = new AtomicBoolean();
@@ -47,6 +51,25 @@ final class OpenTransactions {
     @SuppressWarnings("unchecked")
     private TreeSet<Long> stripe(long startTs) {
         return (TreeSet<Long>) stripes[(int) ((startTs >>> 18 ^ startTs) % STRIPES)];
+    }
+
+    /** Called before a transaction requests its start timestamp. {@link #requestEnds} must follow after {@link #begins}. */
+    void requestBegins() {
+        requesting.incrementAndGet();
+    }
+
+    void requestEnds() {
+        requesting.decrementAndGet();
+    }
+
+    /** See {@link TransactionClient#oldestReadTs}. */
+    long oldestReadTs() {
+        // In this order: a transaction is counted until it is registered.
+        if (requesting.get() > 0) {
+            return 0;
+        }
+        long oldest = oldest();
+        return oldest == 0 ? Long.MAX_VALUE : oldest;
     }
 
     void begins(long startTs) {

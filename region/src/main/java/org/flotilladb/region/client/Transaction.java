@@ -178,8 +178,13 @@ public final class Transaction {
             requestedBy = statementNumber;
         }
         // Not under the monitor: the call may run the Store's event loop on this thread.
-        long ts = regions.placement().tryTimestamp();
-        return ts <= 0 ? -1 : useReadTs(ts, requestedBy);
+        client.open().requestBegins();
+        try {
+            long ts = regions.placement().tryTimestamp();
+            return ts <= 0 ? -1 : useReadTs(ts, requestedBy);
+        } finally {
+            client.open().requestEnds();
+        }
     }
 
     private synchronized void useReadTs(long ts) {
@@ -247,7 +252,12 @@ public final class Transaction {
         synchronized (this) {
             requestedBy = statementNumber;
         }
-        return regions.placement().timestamp().thenApply(fresh -> useReadTs(fresh, requestedBy));
+        client.open().requestBegins();
+        CompletableFuture<Long> used =
+                regions.placement().timestamp().thenApply(fresh -> useReadTs(fresh, requestedBy));
+
+        var unused = used.whenComplete((fresh, failure) -> client.open().requestEnds());
+        return used;
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------

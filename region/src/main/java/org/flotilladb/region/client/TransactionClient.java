@@ -66,6 +66,14 @@ public final class TransactionClient {
         return transaction;
     }
 
+    /**
+     * No transaction of this client reads below this timestamp, except those of {@link #readAt}. Returns 0 if that is
+     * unknown at the moment, and {@link Long#MAX_VALUE} if no transaction is open.
+     */
+    public long oldestReadTs() {
+        return open.oldestReadTs();
+    }
+
     /** The monotonic clock of this process. */
     public long nowNs() {
         return regionClient.nowNs();

@@ -14,6 +14,7 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.EntryType;
 import org.flotilladb.raft.HardState;
 import org.flotilladb.raft.Message;
+import org.flotilladb.raft.MessageType;
 import org.flotilladb.raft.PeerStatus;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.raft.RawNode;
@@ -29,8 +30,9 @@ import org.flotilladb.region.runtime.StorageException;
 
 /**
  * One peer of one Raft group. It connects the state machine of the raft library with the log, the data store and the
- * messages of the Store. In each round, the Store's event loop calls {@link #collect}, {@link #persisted},
- * {@link #apply} and {@link #finish}, in this order. No other thread may call this class.
+ * messages of the Store. In each round, the Store's event loop calls {@link #collect}, {@link #written},
+ * {@link #synced}, {@link #apply} and {@link #finish}, in this order. If the fsync ends later, it calls {@link #synced} again.
+ * Only synced entries are applied. No other thread may call this class.
  */
 public final class RaftGroup {
     /** Limits the entries in flight to a slow follower, because one round may send all of them in one message. */
@@ -49,6 +51,12 @@ public final class RaftGroup {
     private final LeaseClock leases;
     private final byte[] appliedKey;
     private Ready ready;
+    private final SyncResponses responses = new SyncResponses();
+    /** The messages of the current Ready that wait for its fsync. */
+    private List<Message> afterSync = List.of();
+    /** Messages to this peer itself whose fsync has ended. */
+    private final List<Message> toSelf = new ArrayList<>();
+
     /** A hard state that is not in the log store yet, or null. */
     private HardState unwritten;
 
@@ -151,6 +159,7 @@ public final class RaftGroup {
                 .proposalForwarding(false)
                 .maxInflightBytes(MAX_INFLIGHT_BYTES)
                 .eagerCommit(false)
+                .asyncStorageWrites(true)
                 .restAfterTicks(settings.rest().afterTicks())
                 .restWithout(machine::outOfReach)
                 .seed(seed)
@@ -284,6 +293,16 @@ public final class RaftGroup {
         return node.hasReady() || (!waiting.isEmpty() && machine.mayApply(waiting.peek()));
     }
 
+    /** Whether the group has committed entries that it has not applied. */
+    public boolean hasUnapplied() {
+        return node.commitIndex() > applied;
+    }
+
+    /** Whether every entry of the log is applied and visible. */
+    public boolean isAllApplied() {
+        return ready == null && node.lastIndex() == applied;
+    }
+
     /** Whether committed entries wait until they may be applied. This peer must not receive a snapshot then. */
     public boolean applyingWaits() {
         return !waiting.isEmpty();
@@ -297,7 +316,11 @@ public final class RaftGroup {
     public boolean collect(LogBatch batch, BiConsumer<RaftGroup, Message> send) {
         ready = node.ready();
         for (Message message : ready.messagesBeforePersist()) {
-            send.accept(this, message);
+            if (message.type() == MessageType.STORAGE_APPEND) {
+                afterSync = message.responses();
+            } else if (message.type() != MessageType.STORAGE_APPLY) {
+                send.accept(this, message);
+            }
         }
         if (ready.snapshot() != null) {
             batch.beginAfter(groupId, ready.snapshot().index(), ready.snapshot().term());
@@ -321,15 +344,59 @@ public final class RaftGroup {
         return ready.snapshot();
     }
 
-    /** Continues the round after the fsync of the batch: sends the remaining messages. */
-    public void persisted(BiConsumer<RaftGroup, Message> send) {
+    /**
+     * Whether the loop may continue during the fsync of this round. Elections and Raft snapshots are rare, and the Store
+     * completes each of their steps within one round.
+     */
+    public boolean maySyncLater() {
+        return ready.softState() == null
+                && ready.snapshot() == null
+                && !ready.entries().isEmpty()
+                && (!node.isLeader() || node.committedInTerm());
+    }
+
+    /**
+     * Continues the round after the batch was written.
+     *
+     * @param batch the number of the last batch that needs an fsync
+     */
+    public void written(long batch) {
         if (ready.snapshot() != null) {
             storage.installed(ready.snapshot());
             storage.membersChanged();
         }
         storage.appended(ready.entries());
-        for (Message message : ready.messagesAfterPersist()) {
-            send.accept(this, message);
+        if (ready.mustSync()) {
+            responses.wrote(batch);
+        }
+        responses.add(afterSync);
+        afterSync = List.of();
+    }
+
+    /**
+     * Sends the messages that have waited for the fsync of this batch or an earlier one.
+     *
+     * @return whether other messages still wait
+     */
+    public boolean synced(long batch, BiConsumer<RaftGroup, Message> send) {
+        responses.release(batch, message -> {
+            if (message.to() == node.id()) {
+                toSelf.add(message);
+            } else {
+                send.accept(this, message);
+            }
+        });
+        if (ready == null) {
+            stepToSelf();
+        }
+        return !responses.isEmpty();
+    }
+
+    private void stepToSelf() {
+        if (!toSelf.isEmpty()) {
+            long nowNs = leases.nowNs();
+            toSelf.forEach(message -> node.step(message, nowNs));
+            toSelf.clear();
         }
     }
 
@@ -394,7 +461,15 @@ public final class RaftGroup {
         }
         List<Entry> now = List.copyOf(appliedNow);
         appliedNow.clear();
-        node.advance(now);
+        stepToSelf();
+        if (!now.isEmpty()) {
+            node.step(
+                    Message.to(node.id(), MessageType.STORAGE_APPLY_RESP)
+                            .from(Message.APPLY_THREAD)
+                            .entries(now)
+                            .build(),
+                    leases.nowNs());
+        }
         if (holding != applyingWaits()) {
             holding = applyingWaits();
             node.holdApplying(holding, leases.nowNs());

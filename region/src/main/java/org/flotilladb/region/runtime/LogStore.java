@@ -35,6 +35,11 @@ public interface LogStore extends AutoCloseable {
      */
     void write(LogBatch batch, boolean sync);
 
+    /** Makes all batches durable that were written before the call. Any thread; the loop may write in the meantime. */
+    default void sync() {
+        write(batch(), true);
+    }
+
     /**
      * Returns the disk space of truncated entries to the file system if there is much of it. Otherwise later writes
      * reuse the space. One call handles one part, which may take seconds, concurrently with all other calls.
@@ -43,7 +48,7 @@ public interface LogStore extends AutoCloseable {
      */
     boolean giveRoomBack();
 
-    /** The number of fsyncs by {@link #write}. */
+    /** The number of fsyncs by {@link #write} and {@link #sync}. */
     long syncCount();
 
     @Override

@@ -1,6 +1,7 @@
 package org.flotilladb.region.store;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.region.group.ApplyBatch;
@@ -15,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives the Raft groups of a Store. A round writes the logs of all groups with one fsync, then sends messages, applies
- * committed entries and sends responses, until no group has work left. Used by the loop alone.
+ * Drives the Raft groups of a Store. A round writes the logs of all groups in one batch and starts its fsync. Meanwhile it
+ * applies the committed entries of earlier batches and sends their responses. Used by the loop alone.
  */
 final class RoundProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(RoundProcessor.class);
@@ -25,22 +26,28 @@ final class RoundProcessor {
     private final PlacementHost placement;
     private final ReplicaRegistry regions;
     private final RaftMessageDispatcher messages;
-    private final SyncTimes syncTimes;
+    private final LogSyncer syncer;
 
     /** The groups that take part in the current round. */
     private final TreeMap<Long, RaftGroup> touched = new TreeMap<>();
+
+    /** The groups with messages that wait for an fsync. */
+    private final TreeMap<Long, RaftGroup> unsynced = new TreeMap<>();
+
+    /** The last batch whose messages were released. */
+    private long released;
 
     RoundProcessor(
             StoreResources resources,
             PlacementHost placement,
             ReplicaRegistry regions,
             RaftMessageDispatcher messages,
-            SyncTimes syncTimes) {
+            LogSyncer syncer) {
         this.resources = resources;
         this.placement = placement;
         this.regions = regions;
         this.messages = messages;
-        this.syncTimes = syncTimes;
+        this.syncer = syncer;
     }
 
     /** Includes a group in the current round, because it may have work. */
@@ -77,6 +84,10 @@ final class RoundProcessor {
 
     /** Runs one round. Publishes the leases at its end. */
     void run() {
+        if (syncer.isSyncing() && !hasWorkDuringSync()) {
+            // The end of the fsync starts a round. New entries wait for it, so that they share a batch and a message.
+            return;
+        }
         do {
             while (writeReady()) {
                 // A response may have caused new proposals.
@@ -91,10 +102,41 @@ final class RoundProcessor {
         }
         touched.clear();
         messages.flush();
+        syncer.start(false);
+    }
+
+    private boolean hasWorkDuringSync() {
+        for (RaftGroup group : touched.values()) {
+            if (group.hasUnapplied()) {
+                return true;
+            }
+        }
+        return syncer.synced() > released;
+    }
+
+    /** Sends the messages whose fsync has ended. The groups may then have entries to commit or apply. */
+    private void releaseSynced() {
+        if (syncer.synced() == released) {
+            return;
+        }
+        released = syncer.synced();
+        for (Iterator<RaftGroup> groups = unsynced.values().iterator(); groups.hasNext(); ) {
+            RaftGroup group = groups.next();
+            RegionPeer peer = regions.get(group.groupId());
+            boolean isOpen = peer != null ? peer.group() == group : placement.raft() == group;
+            if (!isOpen || !group.synced(released, messages::send)) {
+                groups.remove();
+            }
+            if (isOpen) {
+                touch(group);
+            }
+        }
     }
 
     /** One step of all groups that have something to write, send or apply. Returns false if there are none. */
     private boolean writeReady() {
+        regions.answerUnlogged();
+        releaseSynced();
         regions.merges().catchUp();
         List<RaftGroup> ready = new ArrayList<>();
         for (RaftGroup group : touched.values()) {
@@ -108,18 +150,28 @@ final class RoundProcessor {
         publishReads(ready);
         LogBatch batch = resources.logs().batch();
         boolean sync = false;
+        boolean later = true;
+        boolean applies = false;
         for (RaftGroup group : ready) {
-            sync |= group.collect(batch, messages::send);
+            if (group.collect(batch, messages::send)) {
+                sync = true;
+                later &= group.maySyncLater();
+            }
+            applies |= group.hasUnapplied();
         }
         messages.flush();
         placement.beginInstall(ready);
         regions.intake().begin(ready);
         if (!batch.isEmpty()) {
-            write(batch, sync);
+            write(batch, sync, later);
         }
+        syncer.start(applies);
         ApplyBatch effects = new ApplyBatch(resources.data());
         for (RaftGroup group : ready) {
-            group.persisted(messages::send);
+            group.written(syncer.written());
+            if (group.synced(syncer.synced(), messages::send)) {
+                unsynced.put(group.groupId(), group);
+            }
             group.apply(effects);
         }
         effects.write();
@@ -132,13 +184,13 @@ final class RoundProcessor {
         return true;
     }
 
-    private void write(LogBatch batch, boolean sync) {
-        long beganNs = sync ? resources.clock().nanoTime() : 0;
-        resources.logs().write(batch, sync);
-        resources.counters().round();
+    private void write(LogBatch batch, boolean sync, boolean later) {
         if (sync) {
-            syncTimes.add(resources.clock().nanoTime() - beganNs);
+            syncer.writeDurably(batch, later);
+        } else {
+            syncer.write(batch);
         }
+        resources.counters().round();
     }
 
     /**

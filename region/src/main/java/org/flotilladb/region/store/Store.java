@@ -102,6 +102,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final RequestDispatcher requests;
     private final LocalReader reader;
     private final NewestReader newest;
+    private final LogSyncer syncer;
     private final RoundProcessor rounds;
     private final LogTruncator truncator;
     private final StopState stop = new StopState();
@@ -187,7 +188,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 cluster.timestamps(),
                 counters,
                 stop::reason);
-        rounds = new RoundProcessor(resources, placement, regions, messages, syncTimes);
+        syncer = new LogSyncer(resources, loop, syncTimes);
+        rounds = new RoundProcessor(resources, placement, regions, messages, syncer);
         truncator = new LogTruncator(resources, placement, regions, background);
         inbound = new InboundMessages(
                 resources, loop, cluster, regions, messages, rounds::now, this::touch, stop::isRunning);
@@ -251,6 +253,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     private void tick() {
         ticks++;
+        syncer.tick();
         long now = rounds.now();
         placement.tick(now);
         regions.tick(now);
@@ -564,6 +567,15 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         if (stop.isClosed()) {
             return;
         }
+        loop.submit(() -> {
+            if (stop.isRunning()) {
+                // Commits that wait for the running fsync, or for the next one, still receive a response.
+                for (int batches = 0; batches < 2 && stop.isRunning(); batches++) {
+                    syncer.syncNow();
+                    round();
+                }
+            }
+        });
         loop.submit(() -> {
             if (!stop.isClosed()) {
                 stop.close();

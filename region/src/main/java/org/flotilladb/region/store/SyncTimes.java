@@ -5,7 +5,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Measures how long an fsync of the Raft log takes. Every commit of a Region led by this Store waits for one, so a slow
- * disk is logged, once until it is fast again. Written by the loop, read by any thread.
+ * disk is logged, once until it is fast again. Written by one thread at a time, read by any thread.
  */
 final class SyncTimes {
     private static final Logger LOG = LoggerFactory.getLogger(SyncTimes.class);

@@ -81,7 +81,8 @@ class RaftGroupTest {
             LogStore.LogBatch batch = logs.batch();
             boolean sync = group.collect(batch, (from, message) -> sent.add(message));
             logs.write(batch, sync);
-            group.persisted((from, message) -> sent.add(message));
+            group.written(0);
+            group.synced(0, (from, message) -> sent.add(message));
             group.apply(new ApplyBatch(new MemoryKvStore()));
             group.finish();
         }

@@ -60,6 +60,7 @@ import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
+import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -272,6 +273,16 @@ class RegionPeerTest {
 
     /** The context of a Store with one peer. */
     private final class OneRegion implements StoreContext {
+        @Override
+        public VersionPruner pruner() {
+            return null;
+        }
+
+        @Override
+        public void wroteWithoutLog(RegionPeer writer) {
+            throw new AssertionError("a Region with replicas needs its log");
+        }
+
         final LogStore logs = new MemoryLogStore();
         final StoreCounters counters = new StoreCounters();
         final VersionCache versions = new VersionCache(16);
@@ -434,7 +445,8 @@ class RegionPeerTest {
             LogBatch batch = logs.batch();
             boolean sync = group.collect(batch, (from, message) -> keep(message, sent));
             logs.write(batch, sync);
-            group.persisted((from, message) -> keep(message, sent));
+            group.written(0);
+            group.synced(0, (from, message) -> keep(message, sent));
             ApplyBatch effects = new ApplyBatch(data);
             group.apply(effects);
             if (group == peer.group()) {

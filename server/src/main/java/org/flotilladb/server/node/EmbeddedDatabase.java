@@ -26,6 +26,7 @@ import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.join.StoreIdentity;
 import org.slf4j.Logger;
@@ -45,6 +46,7 @@ final class EmbeddedDatabase {
     private final SystemClock clock = new SystemClock();
     private final ThreadScheduler scheduler;
     private final ThreadScheduler background;
+    private final ThreadScheduler syncs;
     private final LocalTransport transport = new LocalTransport(null);
     private final TreeMap<String, Store> stores = new TreeMap<>();
     /** The Stores that do not run, by their address. */
@@ -59,6 +61,9 @@ final class EmbeddedDatabase {
     /** The Stores with an empty directory, by their address. */
     private final TreeMap<String, Lost> empty = new TreeMap<>();
 
+    /** Null before {@link #start}. */
+    private volatile TransactionClient client;
+
     private record Lost(String what, RuntimeException cause) {}
 
     /**
@@ -70,6 +75,7 @@ final class EmbeddedDatabase {
         this.addresses = addresses;
         this.scheduler = new ThreadScheduler(name, 1);
         this.background = new ThreadScheduler(name + "-background", 1);
+        this.syncs = new ThreadScheduler(name + "-sync", CommitSettings.SYNC_THREADS * addresses.size());
     }
 
     /** Registers a part that closes with the database. Parts close in the reverse order. */
@@ -116,7 +122,7 @@ final class EmbeddedDatabase {
             empty.put(address, new Lost("has an empty directory", cause));
         }
         Store store = new Store(
-                settings.withBackground(background),
+                settings.withBackground(background).withCommits(commits()),
                 clock,
                 scheduler,
                 SeededRandom.fromSystem(),
@@ -132,6 +138,18 @@ final class EmbeddedDatabase {
                 cause -> lose(address, "has stopped, and starts again when the database is closed and opened", cause));
         transport.register(address, store);
         stores.put(address, store);
+    }
+
+    private CommitSettings commits() {
+        if (addresses.size() > 1) {
+            return path == null ? CommitSettings.IN_LOOP : CommitSettings.syncedBy(syncs);
+        }
+        return path == null ? CommitSettings.inMemory(this::oldestReadTs) : CommitSettings.syncedByCallerOr(syncs);
+    }
+
+    private long oldestReadTs() {
+        TransactionClient only = client;
+        return only == null ? 0 : only.oldestReadTs();
     }
 
     private static boolean isEmpty(LogStore logs) {
@@ -166,7 +184,7 @@ final class EmbeddedDatabase {
             throw tooFew;
         }
         LocalNode local = addresses.size() == 1 ? stores.firstEntry().getValue() : null;
-        TransactionClient client = new TransactionClient(
+        client = new TransactionClient(
                 ClientSettings.of(addresses),
                 new ClientEnvironment(clock, scheduler, SeededRandom.fromSystem(), transport, local));
         client.named("this process");
@@ -281,6 +299,7 @@ final class EmbeddedDatabase {
     private void closeStores() {
         stores.values().forEach(Store::closeAndWait);
         background.close();
+        syncs.close();
         ServerNode.closeAll(opened);
     }
 }

@@ -42,6 +42,7 @@ import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.ClusterRecord;
+import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
@@ -151,6 +152,7 @@ public final class ServerNode implements AutoCloseable {
             }
             ThreadScheduler scheduler = keep(new ThreadScheduler("flotilla-store", 1));
             ThreadScheduler background = keep(new ThreadScheduler("flotilla-background", 1));
+            ThreadScheduler syncs = keep(new ThreadScheduler("flotilla-sync", CommitSettings.SYNC_THREADS));
             scans = keep(new ThreadScheduler("flotilla-scan", limits.networkThreads()));
             if (directory.storeId() != 0) {
                 ClusterRecord.adopt(data, directory.storeId());
@@ -176,7 +178,8 @@ public final class ServerNode implements AutoCloseable {
             NettyTransport transport = keep(new NettyTransport(threads, policy, security.client(), () -> {}));
             DiskQuota disk = new DiskQuota(directory, limits.diskBytes());
             store = new Store(
-                    StoreSettings.of(nodeId, peers, GroupSettings.DEFAULT, false)
+                    StoreSettings.of(nodeId, peers, GroupSettings.DEFAULT, true)
+                            .withCommits(CommitSettings.syncedBy(syncs))
                             .withBackground(background)
                             .withFoundingByAll()
                             .withSplits(options.splits())

@@ -15,6 +15,7 @@ import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.ClusterRecord;
+import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.testkit.simulation.check.ClusterInvariants;
@@ -168,7 +169,11 @@ final class SimServer {
         Store opened;
         try {
             opened = new Store(
-                    settings(failPoints),
+                    settings(failPoints)
+                            .withCommits(
+                                    world.isScripted()
+                                            ? CommitSettings.IN_LOOP
+                                            : SimSyncThreads.draw(node, life.fork("syncs"))),
                     node,
                     node,
                     life.fork("store"),

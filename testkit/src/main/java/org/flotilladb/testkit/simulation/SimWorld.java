@@ -72,6 +72,7 @@ final class SimWorld {
     private final List<SimClient> clients = new ArrayList<>();
     private final TreeSet<FaultKind> kinds;
     private final boolean callerRuns;
+    private final boolean scripted;
     private final LogSettings logs;
     private final long maxLogEntries;
     private final HibernationSettings rest;
@@ -108,7 +109,7 @@ final class SimWorld {
         callerRuns = character.nextInt(2) == 0;
         boolean shortLogs = character.nextInt(2) == 0;
         boolean veryShortLogs = shortLogs && random.fork("log").nextInt(2) == 0;
-        boolean scripted = settings.faults() != null && settings.faults().isEmpty();
+        scripted = settings.faults() != null && settings.faults().isEmpty();
         RandomSource bytes = random.fork("log bytes");
         RandomSource memory = random.fork("log memory");
         logs = new LogSettings(
@@ -231,6 +232,11 @@ final class SimWorld {
 
     GroupSettings groupSettings() {
         return new GroupSettings(50 * MS, 10, 2, 500 * MS, 0.05, 5 * MS, rest);
+    }
+
+    /** Whether a test controls all faults of this world. */
+    boolean isScripted() {
+        return scripted;
     }
 
     boolean callerRuns() {

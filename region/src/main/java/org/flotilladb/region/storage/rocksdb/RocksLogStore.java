@@ -272,16 +272,35 @@ public final class RocksLogStore implements LogStore {
             }
             db.write(sync ? synced : unsynced, writes);
             if (sync) {
-                if (mark != null) {
-                    mark.raise(db.getLatestSequenceNumber());
-                }
-                syncs.incrementAndGet();
+                synced(db.getLatestSequenceNumber());
             }
         } catch (RocksDBException e) {
             throw RocksErrors.of("write", where, e);
         } finally {
             users.exit(slot);
         }
+    }
+
+    @Override
+    public void sync() {
+        int slot = users.enter();
+        try {
+            // Read first: the fsync need not cover the batches that are written while it runs.
+            long sequence = db.getLatestSequenceNumber();
+            db.syncWal();
+            synced(sequence);
+        } catch (RocksDBException e) {
+            throw RocksErrors.of("write", where, e);
+        } finally {
+            users.exit(slot);
+        }
+    }
+
+    private void synced(long sequence) {
+        if (mark != null) {
+            mark.raise(sequence);
+        }
+        syncs.incrementAndGet();
     }
 
     /**

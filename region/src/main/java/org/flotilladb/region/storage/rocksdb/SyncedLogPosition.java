@@ -11,7 +11,7 @@ import org.flotilladb.region.runtime.StorageException;
  * Records how far the log database was synced before responses were sent. The value is a sequence number in a small
  * file next to the database. It is written after each fsync of the log, without an fsync of its own, so it can be too
  * low but never too high. If the log ends before this position when it is opened, acknowledged entries or votes are
- * missing. Only the event loop uses it.
+ * missing. Thread-safe.
  */
 final class SyncedLogPosition {
     private static final int BYTES = 12;
@@ -22,6 +22,7 @@ final class SyncedLogPosition {
 
     private final ByteBuffer buffer = ByteBuffer.allocate(BYTES);
     private final CRC32C crc = new CRC32C();
+    private long raisedTo;
 
     private SyncedLogPosition(Path path, RandomAccessFile file) {
         this.path = path;
@@ -94,8 +95,10 @@ final class SyncedLogPosition {
     }
 
     /** Records that the log is synced up to this position. Returns when the operating system has the value. */
-    void raise(long sequence) {
-        buffer.putLong(0, sequence);
+    synchronized void raise(long sequence) {
+        // The fsync of the loop may overtake that of a sync thread.
+        raisedTo = Math.max(raisedTo, sequence);
+        buffer.putLong(0, raisedTo);
         buffer.putInt(8, checksum());
         try {
             file.seek(0);

@@ -5,6 +5,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.Scheduler;
@@ -13,10 +14,11 @@ import org.flotilladb.region.runtime.StorageException;
 /**
  * Runs inputs in batches, each followed by a round. A submitting thread may run the loop itself when it is free, so
  * that an embedded commit needs no thread switch; inputs that arrive in the meantime go to the scheduler. A submitter
- * is blocked for one batch and round at most. The loop never runs recursively.
+ * is blocked for one batch, one round and one task of {@link #leaveToCaller} at most. The loop never runs recursively.
  */
 public final class EventLoop {
     private static final int MAX_BATCH = 4096;
+    private static final int MAX_SPINS = 500;
     private static final RuntimeException NO_MEMORY = new IllegalStateException("out of memory");
 
     private final Scheduler scheduler;
@@ -25,9 +27,13 @@ public final class EventLoop {
     private final Consumer<RuntimeException> failed;
     private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
     private final AtomicInteger queued = new AtomicInteger();
-    private final AtomicBoolean running = new AtomicBoolean();
+    /** The thread that runs the loop, or null. */
+    private final AtomicReference<Thread> runner = new AtomicReference<>();
+
     private final AtomicBoolean woken = new AtomicBoolean();
     private volatile boolean closed;
+    private boolean callerTakesTask;
+    private Runnable callerTask;
 
     /** @param failed is notified when an input fails: the storage, an invariant, or an unexpected exception */
     public EventLoop(Scheduler scheduler, boolean callerRuns, Runnable round, Consumer<RuntimeException> failed) {
@@ -42,23 +48,82 @@ public final class EventLoop {
         return queued.get();
     }
 
-    /** Adds an input. It may run within this call. */
+    /** Adds an input. It may run within this call, and so may a task of {@link #leaveToCaller}. */
     public void submit(Runnable input) {
-        queued.incrementAndGet();
-        queue.add(input);
-        if (callerRuns && running.compareAndSet(false, true)) {
-            try {
-                runBatch();
-            } finally {
-                running.set(false);
-                if (!queue.isEmpty()) {
-                    wake();
-                }
-            }
-        } else if (!running.get()) {
-            // A running loop checks the queue again after it has released the flag.
+        submit(input, true);
+    }
+
+    /** Adds the result of a task of {@link #leaveToCaller}. The thread receives no further task, so that its call ends. */
+    public void submitResult(Runnable input) {
+        submit(input, false);
+    }
+
+    private void submit(Runnable input, boolean takesTask) {
+        if (callerRuns && acquire()) {
+            runAsCaller(input, takesTask);
+            return;
+        }
+        enqueue(input);
+        if (runner.get() == null) {
+            // A running loop checks the queue again after it has been released.
             wake();
         }
+    }
+
+    private void enqueue(Runnable input) {
+        queued.incrementAndGet();
+        queue.add(input);
+    }
+
+    /** Most rounds take a few microseconds. To wait for such a round is cheaper than two thread switches. */
+    private boolean acquire() {
+        Thread caller = Thread.currentThread();
+        for (int spins = 0; spins < MAX_SPINS; spins++) {
+            Thread other = runner.get();
+            if (other == null && runner.compareAndSet(null, caller)) {
+                return true;
+            }
+            if (other == caller) {
+                return false;
+            }
+            Thread.onSpinWait();
+        }
+        return false;
+    }
+
+    private void runAsCaller(Runnable input, boolean takesTask) {
+        Runnable task;
+        callerTakesTask = takesTask;
+        try {
+            enqueue(input);
+            runBatch();
+        } finally {
+            task = callerTask;
+            callerTask = null;
+            callerTakesTask = false;
+            runner.set(null);
+            if (!queue.isEmpty()) {
+                wake();
+            }
+        }
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    /**
+     * Lets the submitting thread that runs the loop now run a slow task after it has released the loop. Must be called in
+     * the loop.
+     *
+     * @return false if there is no such thread
+     */
+    public boolean leaveToCaller(Runnable task) {
+        if (!callerTakesTask) {
+            return false;
+        }
+        callerTakesTask = false;
+        callerTask = task;
+        return true;
     }
 
     private void wake() {
@@ -70,7 +135,7 @@ public final class EventLoop {
     private void drain() {
         woken.set(false);
         while (!queue.isEmpty()) {
-            if (!running.compareAndSet(false, true)) {
+            if (!runner.compareAndSet(null, Thread.currentThread())) {
                 return;
             }
             boolean ended = false;
@@ -78,7 +143,7 @@ public final class EventLoop {
                 runBatch();
                 ended = true;
             } finally {
-                running.set(false);
+                runner.set(null);
                 if (!ended && !queue.isEmpty()) {
                     // The remaining inputs must still run: they report to their callers that the Store has stopped.
                     wake();

@@ -38,6 +38,7 @@ public final class StoreSettings {
     private int highestVersion = ClusterVersion.HIGHEST;
     private FailPoints failPoints = FailPoints.OFF;
     private Scheduler background;
+    private CommitSettings commits = CommitSettings.IN_LOOP;
 
     private StoreSettings(int nodeId, List<String> nodeAddresses, GroupSettings groups, boolean callerRuns) {
         this.nodeId = nodeId;
@@ -68,6 +69,7 @@ public final class StoreSettings {
         copy.highestVersion = highestVersion;
         copy.failPoints = failPoints;
         copy.background = background;
+        copy.commits = commits;
         change.accept(copy);
         return copy;
     }
@@ -96,6 +98,14 @@ public final class StoreSettings {
     /** The same, with the size of the disk; 0 if there is none or it is unknown. */
     public StoreSettings withCapacityBytes(long other) {
         return with(copy -> copy.capacityBytes = other);
+    }
+
+    public StoreSettings withCommits(CommitSettings other) {
+        return with(copy -> copy.commits = other);
+    }
+
+    public CommitSettings commits() {
+        return commits;
     }
 
     public StoreSettings withLogs(LogSettings other) {

@@ -18,9 +18,11 @@ import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.command.CommandExecutor;
+import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -38,6 +40,7 @@ final class PeerContext implements StoreContext {
     private final LogMemory logMemory;
     private final VersionCache versions;
     private final WaitForGraph lockWaits;
+    private final VersionPruner pruner;
 
     PeerContext(StoreResources resources, ReplicaRegistry regions, PlacementConnection cluster, RandomSource random) {
         this.resources = resources;
@@ -46,6 +49,8 @@ final class PeerContext implements StoreContext {
         this.random = random;
         this.logMemory = new LogMemory(resources.settings().logs().maxMemoryBytes());
         this.versions = new VersionCache(resources.settings().knownVersions());
+        CommitSettings commits = resources.settings().commits();
+        this.pruner = commits.skipsLog() ? new VersionPruner(resources.data(), commits.oldestReadTs()) : null;
         this.lockWaits = new WaitForGraph(
                 this::reportLockWaits,
                 resources.counters(),
@@ -82,6 +87,16 @@ final class PeerContext implements StoreContext {
     @Override
     public LogStore logs() {
         return resources.logs();
+    }
+
+    @Override
+    public VersionPruner pruner() {
+        return pruner;
+    }
+
+    @Override
+    public void wroteWithoutLog(RegionPeer peer) {
+        regions.wroteWithoutLog(peer);
     }
 
     @Override

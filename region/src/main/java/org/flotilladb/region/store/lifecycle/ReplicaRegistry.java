@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.lifecycle;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -94,6 +95,9 @@ public final class ReplicaRegistry implements StoreReplicas {
     private final List<Long> splitCampaigns = new ArrayList<>();
     /** Regions with commands that wait for a lease. */
     private final TreeSet<Long> awaitingLease = new TreeSet<>();
+
+    /** Peers whose writes without a log entry have no response yet. */
+    private final ArrayDeque<RegionPeer> unanswered = new ArrayDeque<>();
 
     private Notices notices;
     private Watcher watcher;
@@ -394,8 +398,25 @@ public final class ReplicaRegistry implements StoreReplicas {
         awaitingLease.add(peer.region().getId());
     }
 
+    void wroteWithoutLog(RegionPeer peer) {
+        unanswered.add(peer);
+    }
+
+    /** Answers the writes that needed no log entry. The commands that have waited for their keys may add more. */
+    public void answerUnlogged() {
+        for (RegionPeer peer = unanswered.poll(); peer != null; peer = unanswered.poll()) {
+            peer.proposals.answerFinished();
+        }
+        if (context.pruner() != null && context.pruner().isDue()) {
+            context.pruner().prune();
+        }
+    }
+
     /** Executes the commands whose leader has got its lease since. Returns false if there are none. */
     public boolean resumeWaiting() {
+        if (awaitingLease.isEmpty()) {
+            return false;
+        }
         boolean resumed = false;
         for (long regionId : List.copyOf(awaitingLease)) {
             RegionPeer peer = peers.get(regionId);
@@ -475,6 +496,9 @@ public final class ReplicaRegistry implements StoreReplicas {
         splitCampaigns.clear();
         if (++ticks % CHECK_FORGOTTEN_EVERY_TICKS == 0) {
             lifecycle.checkForgotten(nowNs);
+        }
+        if (context.pruner() != null) {
+            context.pruner().prune();
         }
         merges.tick();
         incoming.tick();

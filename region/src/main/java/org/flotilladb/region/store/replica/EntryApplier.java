@@ -24,6 +24,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.PendingProposals.Proposal;
 import org.flotilladb.region.store.txn.RegionReadCache;
 
@@ -40,6 +41,8 @@ final class EntryApplier implements StateMachine {
 
     /** The Regions that splits have created in this round. */
     private final List<Region> created = new ArrayList<>();
+
+    private final VersionPruner.Listener pruned = this::countPruned;
 
     private boolean splitApplied;
     private boolean wasLeaderAtSplit;
@@ -182,7 +185,8 @@ final class EntryApplier implements StateMachine {
         } else if (command.hasRemoveRange()) {
             removeRange(command.getRemoveRange(), batch);
         } else if (!peer.witness.isHere()) {
-            write(command, batch);
+            write(command.getWritesList(), batch);
+            peer.load().removed(command.getRemovedBytes(), command.getRemovedKeys());
         }
         return response;
     }
@@ -196,28 +200,45 @@ final class EntryApplier implements StateMachine {
                 || entry.hasRaiseFence();
     }
 
-    private void write(RegionEntry command, KvBatch batch) {
-        peer.load().wrote(command.getWritesList());
-        peer.load().removed(command.getRemovedBytes(), command.getRemovedKeys());
+    /** Writes rows that need no log entry, and makes them visible. Their latches are held. */
+    void writeWithoutLog(List<KeyWrite> writes) {
+        KvBatch batch = store.data().batch();
+        peer.reads.applying();
+        write(writes, batch);
+        store.data().write(batch);
+        peer.servingState.applied();
+        peer.reads.visible(peer.group().applied());
+    }
+
+    private void write(List<KeyWrite> writes, KvBatch batch) {
+        peer.load().wrote(writes);
         RegionReadCache cache = peer.readCache();
-        for (KeyWrite write : command.getWritesList()) {
+        VersionPruner pruner = store.pruner();
+        for (KeyWrite write : writes) {
             if (store.failPoints().hit("write-lost-at-apply")) {
                 continue;
             }
             peer.droppedRanges.applied(write);
-            if (cache != null) {
-                cache.apply(write);
+            Family family = MvccCommands.family(write.getFamily());
+            byte[] key = write.getKey().toByteArray();
+            byte[] value = write.getDelete() ? null : write.getValue().toByteArray();
+            if (pruner != null && family == Family.WRITE && value != null && (cache == null || !cache.isNew(key))) {
+                pruner.add(key, value, pruned);
             }
-            if (write.getDelete()) {
-                batch.delete(
-                        MvccCommands.family(write.getFamily()), write.getKey().toByteArray());
+            if (cache != null) {
+                cache.apply(family, key, value);
+            }
+            if (value == null) {
+                batch.delete(family, key);
             } else {
-                batch.put(
-                        MvccCommands.family(write.getFamily()),
-                        write.getKey().toByteArray(),
-                        write.getValue().toByteArray());
+                batch.put(family, key, value);
             }
         }
+    }
+
+    private void countPruned(long bytes, long keys) {
+        peer.load().removed(bytes, keys);
+        store.counters().removed(keys);
     }
 
     private void removeRange(ReadRange range, KvBatch batch) {

@@ -8,6 +8,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.maintenance.SafePointPropagator;
+import org.flotilladb.region.store.mvcc.VersionPruner;
 
 /**
  * The safe point of a Region: rejects requests below it, and tracks its progress on the leader for
@@ -19,6 +20,7 @@ import org.flotilladb.region.store.maintenance.SafePointPropagator;
  */
 public final class PeerSafePoint {
     private final RegionPeer peer;
+    private final VersionPruner pruner;
     private final FailPoints failPoints;
     /**
      * The safe point that this leader has proposed. It applies immediately, because later proposals come after it in
@@ -31,7 +33,9 @@ public final class PeerSafePoint {
     /** The progress of MVCC garbage collection. */
     public final SafePointProgress progress = new SafePointProgress();
 
-    PeerSafePoint(RegionPeer peer, FailPoints failPoints) {
+    /** @param pruner null unless the Store removes versions before the safe point */
+    PeerSafePoint(RegionPeer peer, VersionPruner pruner, FailPoints failPoints) {
+        this.pruner = pruner;
         this.peer = peer;
         this.failPoints = failPoints;
     }
@@ -40,7 +44,11 @@ public final class PeerSafePoint {
 
     /** Whether a storage snapshot that was taken before this call may be read at that timestamp. Any thread. */
     public boolean allowsRead(long readTs) {
-        return readTs > peer.region().getSafePoint() || failPoints.hit("read-below-safe-point");
+        return (readTs > peer.region().getSafePoint() && !isPruned(readTs)) || failPoints.hit("read-below-safe-point");
+    }
+
+    private boolean isPruned(long readTs) {
+        return pruner != null && !pruner.allowsRead(readTs);
     }
 
     /** Whether the rows of a range that was dropped at that timestamp may be deleted. */
@@ -52,7 +60,7 @@ public final class PeerSafePoint {
     RegionResponse rejection(RegionRequest request) {
         Region region = peer.region();
         long safePoint = Math.max(region.getSafePoint(), proposed);
-        if (safePoint == 0) {
+        if (safePoint == 0 && pruner == null) {
             return null;
         }
         long closed = Math.max(region.getClosedSafePoint(), proposedClosed);
@@ -72,7 +80,7 @@ public final class PeerSafePoint {
     }
 
     private RegionResponse checkRead(long readTs, long safePoint) {
-        return readTs > safePoint || failPoints.hit("read-below-safe-point")
+        return (readTs > safePoint && !isPruned(readTs)) || failPoints.hit("read-below-safe-point")
                 ? null
                 : RegionErrors.tooOld(safePoint, false);
     }

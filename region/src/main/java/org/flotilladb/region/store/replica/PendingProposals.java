@@ -43,6 +43,7 @@ public final class PendingProposals {
     }
 
     static final long MAX_ENTRY_BYTES = 16L << 20;
+    private static final int MAX_WRITE_OVERHEAD_BYTES = 32;
 
     private final RegionPeer peer;
     private final StoreContext store;
@@ -66,7 +67,30 @@ public final class PendingProposals {
             long startTs,
             List<LatchedKey> keys,
             RegionResponse response) {
-        propose(command, RegionEntry.newBuilder().addAllWrites(writes), null, bringRows, startTs, keys, response);
+        if (!skipsLog(writes)) {
+            propose(command, RegionEntry.newBuilder().addAllWrites(writes), null, bringRows, startTs, keys, response);
+            return;
+        }
+        peer.applier.writeWithoutLog(writes);
+        store.counters().proposed();
+        finish(new Proposal(0, 0, null, startTs, keys, response, command.answer), response);
+        // Not within this call: the responses wake other commands, which would deepen the stack.
+        store.wroteWithoutLog(peer);
+    }
+
+    /**
+     * Whether the writes may take effect immediately. An entry in the log, such as a split or a fence, must be applied
+     * first. Writes near the size limit of an entry take the usual path, which rejects them like any other Store.
+     */
+    private boolean skipsLog(List<KeyWrite> writes) {
+        if (store.pruner() == null || !peer.group().isAllApplied()) {
+            return false;
+        }
+        long bytes = 0;
+        for (KeyWrite write : writes) {
+            bytes += write.getKey().size() + write.getValue().size() + MAX_WRITE_OVERHEAD_BYTES;
+        }
+        return bytes < MAX_ENTRY_BYTES / 2;
     }
 
     /**
@@ -172,7 +196,7 @@ public final class PendingProposals {
      * Sends the responses of the applied entries, because their effects are visible. Then wakes the commands that wait
      * for their keys.
      */
-    void answerFinished() {
+    public void answerFinished() {
         if (finished.isEmpty()) {
             return;
         }

@@ -52,7 +52,7 @@ public final class RegionPeer implements RegionLeader {
     public final ReplicaReads reads;
     public final ServingState servingState;
     public final WitnessRules witness;
-    private final EntryApplier applier;
+    final EntryApplier applier;
     private final RegionLoad load;
 
     /** Null before the first report. */
@@ -74,7 +74,7 @@ public final class RegionPeer implements RegionLeader {
         this.proposals = new PendingProposals(this, store);
         this.configChanges = new ConfigChangeProposer(this, store);
         this.mergeState = new PeerMergeState(this, store);
-        this.safePoint = new PeerSafePoint(this, store.failPoints());
+        this.safePoint = new PeerSafePoint(this, store.pruner(), store.failPoints());
         this.fences = new PeerFences(this, store.failPoints());
         this.waitQueue = new LockWaitQueue(this, store.lockWaits(), admission::handle);
         this.reads = new ReplicaReads(this, store);

@@ -14,6 +14,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.store.common.StoreCounters;
+import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.VersionCache;
 import org.flotilladb.region.store.txn.WaitForGraph;
@@ -30,6 +31,12 @@ public interface StoreContext {
     VersionCache versions();
 
     LogStore logs();
+
+    /** Null unless this Store writes rows without log entries. */
+    VersionPruner pruner();
+
+    /** Registers a peer that has written rows without a log entry. See {@link PendingProposals#answerFinished}. */
+    void wroteWithoutLog(RegionPeer peer);
 
     LogMemory logMemory();
 

@@ -1,22 +1,22 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import org.flotilladb.proto.Family;
-import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /**
- * Caches what the newest state of a Region contains: the newest versions of some keys, whether the Region has any
+ * Caches what the newest state of a Region contains: the newest versions of some keys, which keys have
  * locks, and how recently transactions were rolled back. Most checks of a commit need no access to the data store.
  *
  * <p>A cache is valid for one term and one range. It ends when an entry changes more than single rows. The loop calls
@@ -41,7 +41,7 @@ public final class RegionReadCache implements KvReader {
      */
     private final Object owner = new Object();
     /** Applied versions that are not visible yet. */
-    private final List<KeyWrite> applied = new ArrayList<>();
+    private final List<Pair> applied = new ArrayList<>();
     /** No transaction that started after this timestamp was rolled back before the cache was created. */
     private long rolledBackBefore;
     /** The highest start timestamp of a transaction that was rolled back since. */
@@ -57,6 +57,12 @@ public final class RegionReadCache implements KvReader {
     private volatile long nextLockScanNs;
 
     private boolean locksApplied;
+
+    /** Null until a lock is applied, and while the Region has too many locks. */
+    private volatile LockedKeys lockedKeys;
+
+    /** The loop may list the locks again at this time. */
+    private long nextLockListNs;
 
     /**
      * @param rolledBackUpTo a timestamp allocated after all rows from other Regions were here; {@link Long#MAX_VALUE}
@@ -77,25 +83,46 @@ public final class RegionReadCache implements KvReader {
         this.upper = MvccKeys.upperBound(region.getEnd().toByteArray());
         this.rolledBackBefore = rolledBackUpTo;
         this.nextLockScanNs = clock.nanoTime();
+        this.nextLockListNs = nextLockScanNs;
     }
 
     // ---- changes ---------------------------------------------------------------------------------------------------
 
-    /** Records the effect of an applied write that is not visible yet. */
-    public void apply(KeyWrite write) {
-        byte[] key = write.getKey().toByteArray();
-        if (write.getFamily() == Family.FAMILY_WRITE) {
+    /**
+     * Records the effect of an applied write that is not visible yet.
+     *
+     * @param value null for a deletion
+     */
+    public void apply(KvStore.Family family, byte[] key, byte[] value) {
+        if (family == KvStore.Family.WRITE) {
             // A deleted version is older than another one, or marks a deleted row. Reads return the same without it.
-            if (!write.getDelete() && !failPoints.hit("known-version-kept")) {
+            if (value != null && !failPoints.hit("known-version-kept")) {
                 versions.changing(key, key.length - MvccKeys.SUFFIX_BYTES);
-                applied.add(write);
+                applied.add(new Pair(key, value));
             }
-        } else if (write.getFamily() == Family.FAMILY_ROLLBACK) {
+        } else if (family == KvStore.Family.ROLLBACK) {
             rolledBackSince = Math.max(rolledBackSince, MvccKeys.suffixTs(key));
-        } else if (write.getFamily() == Family.FAMILY_LOCK && !failPoints.hit("known-free-of-locks")) {
-            lockChanges.incrementAndGet();
-            locksApplied = true;
+        } else if (family == KvStore.Family.LOCK && !failPoints.hit("known-free-of-locks")) {
+            applyLock(key, value != null);
         }
+    }
+
+    private void applyLock(byte[] key, boolean exists) {
+        lockChanges.incrementAndGet();
+        locksApplied = true;
+        LockedKeys known = lockedKeys;
+        if (known != null && !exists) {
+            known.release(key);
+        } else if (known != null && !known.add(key)) {
+            lockedKeys = null;
+        }
+    }
+
+    /** Whether the key of this version is known to have no other version. */
+    public boolean isNew(byte[] storedKey) {
+        int prefixLength = storedKey.length - MvccKeys.SUFFIX_BYTES;
+        VersionCache.Entry entry = versions.at(storedKey, prefixLength);
+        return VersionCache.tells(entry, owner, storedKey, prefixLength) && entry.newest == null;
     }
 
     /** Sets a timestamp that was allocated after this cache was created. */
@@ -105,21 +132,39 @@ public final class RegionReadCache implements KvReader {
 
     /** Updates the cache when all applied writes are visible. Their latches are still held. */
     public void visible() {
-        for (KeyWrite write : applied) {
-            byte[] key = write.getKey().toByteArray();
-            byte[] record = write.getValue().toByteArray();
+        for (Pair version : applied) {
             // A transaction may release a shared lock after a transaction with a later commit timestamp did. Then the
             // last version is not the newest.
             versions.changed(
-                    WriteRecord.isLock(record) ? null : owner,
-                    key.length - MvccKeys.SUFFIX_BYTES,
-                    new Pair(key, record));
+                    WriteRecord.isLock(version.value()) ? null : owner,
+                    version.key().length - MvccKeys.SUFFIX_BYTES,
+                    version);
         }
         applied.clear();
         if (locksApplied) {
             locksApplied = false;
             lockChanges.incrementAndGet();
-            nextLockScanNs = clock.nanoTime() + LOCKS_QUIET_NS;
+            locksVisible(clock.nanoTime());
+        }
+    }
+
+    private void locksVisible(long nowNs) {
+        nextLockScanNs = nowNs + LOCKS_QUIET_NS;
+        LockedKeys known = lockedKeys;
+        if (known != null) {
+            known.visible();
+        } else if (nowNs - nextLockListNs >= 0) {
+            nextLockListNs = nowNs + LOCKS_QUIET_NS;
+            lockedKeys = listLocks();
+        }
+    }
+
+    private LockedKeys listLocks() {
+        try {
+            return LockedKeys.read(data, lower, upper);
+        } catch (StorageException e) {
+            // A command that needs the same locks reads them again, and handles the error.
+            return null;
         }
     }
 
@@ -129,13 +174,13 @@ public final class RegionReadCache implements KvReader {
     public byte[] get(KvStore.Family family, byte[] key) {
         boolean known = family == KvStore.Family.ROLLBACK
                 ? MvccKeys.suffixTs(key) > Math.max(rolledBackBefore, rolledBackSince)
-                : family == KvStore.Family.LOCK && hasNoLocks();
+                : family == KvStore.Family.LOCK && hasNoLocks(key, Arrays.copyOf(key, key.length + 1));
         return known ? null : data.get(family, key);
     }
 
     @Override
     public Pair first(KvStore.Family family, byte[] key, byte[] end) {
-        if (family == KvStore.Family.LOCK && hasNoLocks()) {
+        if (family == KvStore.Family.LOCK && hasNoLocks(key, end)) {
             return null;
         }
         if (family == KvStore.Family.WRITE && MvccKeys.prefixLength(key) == key.length) {
@@ -157,6 +202,12 @@ public final class RegionReadCache implements KvReader {
     @Override
     public KvCursor cursor(KvStore.Family family, byte[] from, byte[] end) {
         return data.cursor(family, from, end);
+    }
+
+    /** Whether {@code [from, end)} is known to have no locks. Any thread. */
+    private boolean hasNoLocks(byte[] from, byte[] end) {
+        LockedKeys known = lockedKeys;
+        return known != null ? !known.anyIn(from, end) : hasNoLocks();
     }
 
     /** Whether the Region has no locks of any kind. Any thread. */
@@ -184,12 +235,13 @@ public final class RegionReadCache implements KvReader {
      * a lock in the Region.
      */
     public Read get(byte[] key, long readTs) {
+        byte[] prefix = MvccKeys.prefix(key);
+        byte[] end = MvccKeys.prefixEnd(prefix);
         // This check comes first: the transaction of a later lock commits above the timestamp.
-        if (!hasNoLocks()) {
+        if (!hasNoLocks(prefix, end)) {
             return null;
         }
-        byte[] prefix = MvccKeys.prefix(key);
-        Pair newest = newest(prefix, MvccKeys.prefixEnd(prefix));
+        Pair newest = newest(prefix, end);
         if (newest == null) {
             return Read.ABSENT;
         }

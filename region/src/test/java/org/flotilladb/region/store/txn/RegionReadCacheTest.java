@@ -3,13 +3,11 @@ package org.flotilladb.region.store.txn;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import com.google.protobuf.ByteString;
 import java.lang.ref.WeakReference;
-import org.flotilladb.proto.Family;
-import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.WriteRecord;
@@ -36,11 +34,7 @@ class RegionReadCacheTest {
     private RegionReadCache cacheWithVersion() {
         RegionReadCache cache = new RegionReadCache(
                 new MemoryKvStore(), versions, new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
-        cache.apply(KeyWrite.newBuilder()
-                .setFamily(Family.FAMILY_WRITE)
-                .setKey(ByteString.copyFrom(MvccKeys.write(KEY, 2)))
-                .setValue(ByteString.copyFrom(WriteRecord.put(1, KEY)))
-                .build());
+        cache.apply(Family.WRITE, MvccKeys.write(KEY, 2), WriteRecord.put(1, KEY));
         cache.visible();
         return cache;
     }

@@ -1,0 +1,131 @@
+package org.flotilladb.region.store;
+
+import org.flotilladb.region.runtime.LogStore.LogBatch;
+import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.common.CommitSettings;
+import org.flotilladb.region.store.common.EventLoop;
+import org.flotilladb.region.store.common.StoreResources;
+
+/**
+ * Writes the Raft logs of a Store, and runs their fsync outside the loop. The batches that need an fsync are numbered. One
+ * fsync runs at a time, and covers all batches that were written before it was requested. The loop calls all methods.
+ */
+final class LogSyncer {
+    /**
+     * After so many ticks the loop waits for a running fsync. A leader whose disk hangs then sends no heartbeats, and its
+     * followers elect another one.
+     */
+    private static final int MAX_SYNC_TICKS = 3;
+
+    private final StoreResources resources;
+    private final CommitSettings settings;
+    private final EventLoop loop;
+    private final SyncTimes times;
+
+    private long written;
+    private long requested;
+    private long synced;
+    private int syncTicks;
+
+    /** The first failed fsync. A later one may report success although the data is lost. Guarded by this. */
+    private StorageException failure;
+
+    LogSyncer(StoreResources resources, EventLoop loop, SyncTimes times) {
+        this.resources = resources;
+        this.settings = resources.settings().commits();
+        this.loop = loop;
+        this.times = times;
+    }
+
+    /** The last batch that needs an fsync. */
+    long written() {
+        return written;
+    }
+
+    /** All batches up to this one are durable. */
+    long synced() {
+        return synced;
+    }
+
+    boolean isSyncing() {
+        return requested > synced;
+    }
+
+    /** Writes a batch that needs no fsync. */
+    void write(LogBatch batch) {
+        resources.logs().write(batch, false);
+    }
+
+    /**
+     * Writes a batch that needs an fsync.
+     *
+     * @param later whether the fsync may wait for {@link #start}
+     */
+    void writeDurably(LogBatch batch, boolean later) {
+        written++;
+        if (later && settings.syncThreads() != null) {
+            write(batch);
+        } else {
+            measured(() -> resources.logs().write(batch, true));
+            synced = written;
+        }
+    }
+
+    /**
+     * Starts an fsync, if batches wait for one and none is running.
+     *
+     * @param hasMoreWork whether the loop has entries to apply. The fsync then needs another thread to overlap with them
+     */
+    void start(boolean hasMoreWork) {
+        if (written == synced || isSyncing()) {
+            return;
+        }
+        long batch = written;
+        requested = batch;
+        syncTicks = 0;
+        Runnable sync = () -> syncOutsideLoop(batch);
+        if (hasMoreWork || !settings.callerSyncs() || !loop.leaveToCaller(sync)) {
+            settings.syncThreads().execute(sync);
+        }
+    }
+
+    private void syncOutsideLoop(long batch) {
+        try {
+            measured(resources.logs()::sync);
+        } catch (StorageException e) {
+            loop.submitResult(() -> {
+                throw e;
+            });
+            return;
+        }
+        loop.submitResult(() -> synced = Math.max(synced, batch));
+    }
+
+    /** Makes all batches durable before it returns. */
+    void syncNow() {
+        if (written > synced) {
+            measured(resources.logs()::sync);
+            synced = written;
+        }
+    }
+
+    void tick() {
+        if (isSyncing() && ++syncTicks > MAX_SYNC_TICKS) {
+            syncNow();
+        }
+    }
+
+    private synchronized void measured(Runnable sync) {
+        if (failure != null) {
+            throw failure;
+        }
+        long beganNs = resources.clock().nanoTime();
+        try {
+            sync.run();
+        } catch (StorageException e) {
+            failure = e;
+            throw e;
+        }
+        times.add(resources.clock().nanoTime() - beganNs);
+    }
+}

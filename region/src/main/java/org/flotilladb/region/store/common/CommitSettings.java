@@ -1,0 +1,45 @@
+package org.flotilladb.region.store.common;
+
+import java.util.function.LongSupplier;
+import org.flotilladb.region.runtime.Scheduler;
+
+/**
+ * How a Store makes its commits durable.
+ *
+ * @param syncThreads run the fsync of the log while the loop continues; null: the loop waits for each fsync
+ * @param callerSyncs whether a thread that has run the loop for its own request may also run the fsync
+ * @param oldestReadTs only for a Store that writes no log entries for rows, otherwise null: see {@link #inMemory}
+ */
+public record CommitSettings(Scheduler syncThreads, boolean callerSyncs, LongSupplier oldestReadTs) {
+    /** One thread runs an fsync, while the other one applies and answers the entries of the fsync before. */
+    public static final int SYNC_THREADS = 2;
+
+    /** The loop waits for each fsync. */
+    public static final CommitSettings IN_LOOP = new CommitSettings(null, false, null);
+
+    /** For a Store whose requests arrive on network threads, or that has replicas to wait for. */
+    public static CommitSettings syncedBy(Scheduler syncThreads) {
+        return new CommitSettings(syncThreads, false, null);
+    }
+
+    /** For the only Store of an embedded database. A single caller then commits without a thread switch. */
+    public static CommitSettings syncedByCallerOr(Scheduler syncThreads) {
+        return new CommitSettings(syncThreads, true, null);
+    }
+
+    /**
+     * For the only Store of a database in memory. No replica and no restart needs its log, so it writes rows directly, and
+     * removes overwritten versions early.
+     *
+     * @param oldestReadTs returns a timestamp such that no transaction reads below it, now or later, or 0 if none is known.
+     *     {@link Long#MAX_VALUE} means that all later transactions see every commit so far
+     */
+    public static CommitSettings inMemory(LongSupplier oldestReadTs) {
+        return new CommitSettings(null, false, oldestReadTs);
+    }
+
+    /** Whether the Store writes rows without log entries. */
+    public boolean skipsLog() {
+        return oldestReadTs != null;
+    }
+}
