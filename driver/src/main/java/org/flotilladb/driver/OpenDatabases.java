@@ -263,6 +263,9 @@ final class OpenDatabases {
     /** Opens the database. Returns a warning about older databases, or null. */
     private static String open(Open open, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         final long transactionBytes = transactionBytes(url);
+        if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
+            SqlDatabases.preload();
+        }
         KeySpace keySpace = switch (url.kind()) {
             case MEMORY -> EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
             case FILE ->

@@ -21,6 +21,11 @@ public final class SqlDatabases {
         return DatabaseOpener.open(keySpace, name, settings);
     }
 
+    /** Announces a call of {@link #open}, whose first preparations then run next to the start of the key space. */
+    public static void preload() {
+        DatabaseOpener.preload();
+    }
+
     /** Returns the names of all databases of a key space, the oldest first. */
     public static List<String> names(KeySpace keySpace) throws SQLException {
         return DatabaseOpener.names(keySpace);

@@ -37,9 +37,15 @@ public final class DatabaseOpener {
         }
     }
 
+    /** Starts to load the classes of H2 in the background. */
+    public static void preload() {
+        H2Preloader.start();
+    }
+
     /** The names of all databases of a key space, the oldest first. */
     public static List<String> names(KeySpace keySpace) throws SQLException {
-        byte[] prefix = CatalogKeys.databaseNames();
+        H2Preloader.await();
+byte[] prefix = CatalogKeys.databaseNames();
         byte[] end = prefix.clone();
         end[end.length - 1]++;
         KeyTransaction reader =
@@ -61,7 +67,8 @@ public final class DatabaseOpener {
     }
 
     public static SqlDatabase open(KeySpace keySpace, String name, Map<String, String> settings) throws SQLException {
-        Map<String, String> rest = new TreeMap<>(settings);
+        H2Preloader.await();
+Map<String, String> rest = new TreeMap<>(settings);
         String ifExists = rest.remove("IFEXISTS");
         return new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
     }
