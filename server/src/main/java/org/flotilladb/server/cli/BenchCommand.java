@@ -71,6 +71,13 @@ final class BenchCommand implements Callable<Integer> {
     private int branches;
 
     @Option(
+            names = "--regions",
+            defaultValue = "1",
+            paramLabel = "N",
+            description = "Split the main tables of Flotilla into so many Regions (default: ${DEFAULT-VALUE}).")
+    private int regions;
+
+    @Option(
             names = "--seconds",
             defaultValue = "5",
             paramLabel = "N",
@@ -118,6 +125,12 @@ final class BenchCommand implements Callable<Integer> {
                     + " and --warmup ends early when the JIT compilers are quiet.")
     private String against;
 
+    @Option(
+            names = "--against-rows",
+            paramLabel = "N",
+            description = "Rows of the second database (default: as --rows). Its tables are not split.")
+    private Integer againstRows;
+
     @Mixin
     private ConnectionOptions connections;
 
@@ -131,18 +144,20 @@ final class BenchCommand implements Callable<Integer> {
         }
         require(url != null, "bench wants the URL of a database, for example jdbc:flotilla:mem:bench");
         require(rows >= 1 && branches >= 1, "--rows and --branches want at least 1");
-        require(
-                rows >= 4 || workloads.stream().noneMatch(w -> w.label().startsWith("commit-")),
+        int otherRows = againstRows == null ? rows : againstRows;
+        require(againstRows == null || (against != null && againstRows >= 1), "--against-rows wants --against, and at least 1");
+        require(regions >= 1 && regions <= Math.min(rows, 1000), "--regions wants 1 to 1000, and at most as many as --rows");
+        require(Math.min(rows, otherRows) >= 4 || workloads.stream().noneMatch(w -> w.label().startsWith("commit-")),
                 "--rows wants at least 4 for commits of two rows");
         require(seconds > 0 && warmUpSeconds >= 0, "--seconds wants more than 0, --warmup at least 0");
         require(clients.stream().allMatch(n -> n >= 1 && n <= 10_000), "--clients wants numbers from 1 to 10000");
         BenchmarkRunner.Options options = new BenchmarkRunner.Options(
-                url, workloads, clients, rows, branches, warmUpSeconds, seconds, seed, pids, json);
+                url, workloads, clients, rows, branches, regions, warmUpSeconds, seconds, seed, pids, json);
         if (against == null) {
             new BenchmarkRunner(options, () -> connections.open(url)).run(System.out, System.err);
         } else {
             require(!json && !against.equals(url), "--against wants another database, and prints no JSON");
-            new ComparisonRunner(options)
+            new ComparisonRunner(options, otherRows)
                     .run(() -> connections.openWithOwnDriver(url), () -> connections.open(against), System.out);
         }
         return 0;

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.bench;
 
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -41,8 +43,12 @@ final class BenchmarkSchema {
         return connection.getMetaData().getURL().startsWith("jdbc:flotilla:");
     }
 
-    /** Drops the tables of earlier runs, and creates the tables of these workloads with {@code rows} rows each. */
-    static void load(Connection connection, Set<BenchmarkWorkload> workloads, int rows, int branches)
+    /**
+     * Drops the tables of earlier runs, and creates the tables of these workloads with {@code rows} rows each.
+     *
+     * @param regions Flotilla splits bench_items and bench_accounts into so many Regions
+     */
+    static void load(Connection connection, Set<BenchmarkWorkload> workloads, int rows, int branches, int regions)
             throws SQLException {
         for (String table : new String[] {"items", "halves", "accounts", "tellers", "branches", "history"}) {
             dropIfThere(connection, "bench_" + table);
@@ -75,7 +81,8 @@ final class BenchmarkSchema {
             }
         }
         if (items) {
-            fill(connection, "items", rows, groups(rows));
+            split(connection, "BENCH_ITEMS", rows, regions);
+fill(connection, "items", rows, groups(rows));
         }
         if (halves) {
             fill(connection, "halves", rows, groups(rows));
@@ -83,7 +90,20 @@ final class BenchmarkSchema {
         if (bank) {
             fill(connection, "branches", branches, branches);
             fill(connection, "tellers", branches * TELLERS_PER_BRANCH, branches);
-            fill(connection, "accounts", rows, branches);
+            split(connection, "BENCH_ACCOUNTS", rows, regions);
+fill(connection, "accounts", rows, branches);
+        }
+    }
+
+    private static void split(Connection connection, String table, int rows, int regions) throws SQLException {
+        if (regions == 1 || !isFlotilla(connection)) {
+            return;
+        }
+        String keys = LongStream.range(1, regions)
+                .mapToObj(part -> Long.toString(part * rows / regions))
+                .collect(Collectors.joining(", "));
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("CALL FLOTILLA_SPLIT('" + table + "', " + keys + ")");
         }
     }
 

@@ -22,19 +22,24 @@ public final class ComparisonRunner {
     private static final double QUIET_SHARE = 0.1;
 
     private final BenchmarkRunner.Options options;
+private final int againstRows;
 
-    /** @param options their warm-up is the longest one for each measurement */
-    public ComparisonRunner(BenchmarkRunner.Options options) {
+    /**
+     * @param options their warm-up is the longest one for each measurement. Their Regions apply to the first database only
+     * @param againstRows the rows of the second database
+     */
+    public ComparisonRunner(BenchmarkRunner.Options options, int againstRows) {
         this.options = options;
+        this.againstRows = againstRows;
     }
 
     public void run(ConnectionSource measured, ConnectionSource against, PrintStream out)
             throws SQLException, InterruptedException {
         try (Connection first = measured.open();
                 Connection second = against.open()) {
-            LoadRunner one = load(measured, first);
-            LoadRunner other = load(against, second);
-            out.println(BenchmarkRunner.machine() + ", " + options.rows() + " rows\n");
+            LoadRunner one = load(measured, first, options.rows(), options.regions());
+            LoadRunner other = load(against, second, againstRows, 1);
+            out.println(BenchmarkRunner.machine() + ", " + describeTables() + "\n");
             out.println(
                     "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |");
             for (BenchmarkWorkload workload : options.workloads()) {
@@ -49,10 +54,15 @@ public final class ComparisonRunner {
         }
     }
 
-    private LoadRunner load(ConnectionSource source, Connection connection) throws SQLException {
-        BenchmarkSchema.load(connection, EnumSet.copyOf(options.workloads()), options.rows(), options.branches());
+    private String describeTables() {
+        return options.rows() + " rows" + (options.regions() > 1 ? " in " + options.regions() + " Regions" : "")
+                + (againstRows == options.rows() ? "" : ", compared with " + againstRows + " rows");
+    }
+
+    private LoadRunner load(ConnectionSource source, Connection connection, int rows, int regions) throws SQLException {
+        BenchmarkSchema.load(connection, EnumSet.copyOf(options.workloads()), rows, options.branches(), regions);
         BenchmarkWorkload.Size size =
-                new BenchmarkWorkload.Size(options.rows(), options.branches(), new AtomicLong(options.rows()));
+                new BenchmarkWorkload.Size(rows, options.branches(), new AtomicLong(rows));
         // New connections need a moment, for example to prepare their statements.
         return new LoadRunner(
                 source,

@@ -51,12 +51,13 @@ class BenchTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (Connection keeper = DriverManager.getConnection(URL);
                 Statement statement = keeper.createStatement()) {
-            new ComparisonRunner(options(workloads, false))
+            new ComparisonRunner(options(workloads, false), 100)
                     .run(
                             () -> DriverManager.getConnection("jdbc:flotilla:mem:compared"),
                             () -> DriverManager.getConnection(URL),
                             new PrintStream(out, true, StandardCharsets.UTF_8));
             String table = out.toString(StandardCharsets.UTF_8);
+assertTrue(table.contains("200 rows in 4 Regions, compared with 100 rows"), table);
             assertEquals(
                     2,
                     table.lines()
@@ -74,7 +75,7 @@ class BenchTest {
     @Test
     void clientErrorEndsRun() throws Exception {
         try (Connection keeper = DriverManager.getConnection(URL)) {
-            BenchmarkSchema.load(keeper, java.util.EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1);
+            BenchmarkSchema.load(keeper, java.util.EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 1);
             BenchmarkWorkload.Size tooLarge =
                     new BenchmarkWorkload.Size(1000, 1, new java.util.concurrent.atomic.AtomicLong(10));
             LoadRunner runner = new LoadRunner(
@@ -99,7 +100,7 @@ class BenchTest {
 
     private static BenchmarkRunner.Options options(List<BenchmarkWorkload> workloads, boolean json) {
         List<Long> pids = List.of(ProcessHandle.current().pid());
-        return new BenchmarkRunner.Options(URL, workloads, List.of(1, 3), 200, 2, 0.01, 0.05, 1, pids, json);
+        return new BenchmarkRunner.Options(URL, workloads, List.of(1, 3), 200, 2, 4, 0.01, 0.05, 1, pids, json);
     }
 
     private static String run(BenchmarkRunner.Options options) throws Exception {
