@@ -11,6 +11,7 @@ import org.flotilladb.proto.ListLocksResponse;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.client.lock.AsyncCommitCheck;
 import org.flotilladb.region.client.lock.LockResolver;
 import org.flotilladb.region.client.routing.RegionClient;
 
@@ -91,6 +92,9 @@ public final class OrphanedLockScanner {
      */
     private CompletableFuture<CheckStatusResponse> owner(LockInfo lock, long deadlineNs) {
         return resolver.status(lock.getPrimary(), lock.getStartTs(), 0, 0, false, deadlineNs)
+                .thenCompose(primary -> primary.getAsyncCommit()
+                        ? checkSecondaries(lock.getStartTs(), primary, deadlineNs)
+                        : CompletableFuture.completedFuture(primary))
                 .exceptionally(failure -> {
                     ClientException why = ClientException.of(failure);
                     if (why.kind() == ClientException.Kind.TOO_OLD) {
@@ -98,6 +102,16 @@ public final class OrphanedLockScanner {
                     }
                     throw why;
                 });
+    }
+
+    /** The outcome of an async commit. While a key has no lock, the primary shows whether the client is alive. */
+    private CompletableFuture<CheckStatusResponse> checkSecondaries(
+            long startTs, CheckStatusResponse primary, long deadlineNs) {
+        return AsyncCommitCheck.run(
+                        primary.getSecondariesList(),
+                        primary.getMinCommitTs(),
+                        key -> resolver.status(key, startTs, 0, 0, false, deadlineNs))
+                .thenApply(status -> status.getState() == CheckStatusResponse.State.NOT_FOUND ? primary : status);
     }
 
     /** Null if the client is alive or the lock no longer exists. */

@@ -123,6 +123,11 @@ public final class TransactionClient {
         return commits.onePhase();
     }
 
+    /** The number of transactions over several Regions that were committed by their prewrites. */
+    public long asyncCommits() {
+        return commits.async();
+    }
+
     /** The number of transactions that committed in two phases. */
     public long twoPhaseCommits() {
         return commits.twoPhase();

@@ -2,6 +2,7 @@ package org.flotilladb.testkit.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
@@ -29,6 +30,7 @@ final class SimClient {
     private int incarnations;
     private long onePhase;
     private long twoPhase;
+    private long async;
 
     /** @param host the node that embeds the client, or null */
     SimClient(SimWorld world, String name, SimServer host, RandomSource random) {
@@ -70,10 +72,16 @@ final class SimClient {
         if (client != null) {
             onePhase += client.onePhaseCommits();
             twoPhase += client.twoPhaseCommits();
+            async += client.asyncCommits();
         }
         client = new TransactionClient(
                 new ClientSettings(
-                        world.addresses(), world.operationTimeoutMs(), world.requestTimeoutMs(), world.lockTtlMs()),
+                                world.addresses(),
+                                world.operationTimeoutMs(),
+                                world.requestTimeoutMs(),
+                                world.lockTtlMs())
+                        // Both protocols run in one cluster, and meet the locks of each other.
+                        .withAsyncCommit(life.fork("commit protocol").nextInt(3) > 0),
                 new ClientEnvironment(
                         node,
                         node,
@@ -132,8 +140,16 @@ final class SimClient {
         return sessions.get(0);
     }
 
+    static long sum(List<SimClient> clients, ToLongFunction<SimClient> counter) {
+        return clients.stream().mapToLong(counter).sum();
+    }
+
     long onePhaseCommits() {
         return onePhase + (client == null ? 0 : client.onePhaseCommits());
+    }
+
+    long asyncCommits() {
+        return async + (client == null ? 0 : client.asyncCommits());
     }
 
     long twoPhaseCommits() {

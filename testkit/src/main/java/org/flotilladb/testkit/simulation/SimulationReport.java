@@ -20,6 +20,7 @@ public record SimulationReport(
         long commits,
         long onePhaseCommits,
         long twoPhaseCommits,
+        long asyncCommits,
         long refused,
         long unknown,
         long snapshotsChecked,
@@ -40,7 +41,7 @@ public record SimulationReport(
     public String toString() {
         return String.format(
                 "seed %d: hash %016x, %d events, %.1f s of virtual time, %d Regions, %d commits (%d in one phase, %d in"
-                        + " two), %d refused, %d unknown, %d snapshots checked, %d replicas compared, %d elections, %d"
+                        + " two, %d async), %d refused, %d unknown, %d snapshots checked, %d replicas compared, %d elections, %d"
                         + " crashes, %s",
                 seed,
                 hash,
@@ -50,6 +51,7 @@ public record SimulationReport(
                 commits,
                 onePhaseCommits,
                 twoPhaseCommits,
+                asyncCommits,
                 refused,
                 unknown,
                 snapshotsChecked,

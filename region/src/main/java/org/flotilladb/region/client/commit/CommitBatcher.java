@@ -8,7 +8,9 @@ import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.Mutation;
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.common.ConcurrentRequests;
 import org.flotilladb.region.client.routing.RegionCache.Route;
@@ -32,6 +34,7 @@ final class CommitBatcher {
     private final RegionClient client;
     private final WriteBuffer buffer;
     private final List<Mutation> whole;
+    private volatile CompletableFuture<Void> remaining = CompletableFuture.completedFuture(null);
 
     CommitBatcher(RegionClient client, WriteBuffer buffer) {
         this.client = client;
@@ -62,7 +65,9 @@ final class CommitBatcher {
      */
     CompletableFuture<Void> send(boolean values, ByteString last, LongSupplier deadlineNs, Request request) {
         if (whole != null) {
-            return toRegions(whole, MAX_CONCURRENT_REQUESTS, deadlineNs, request);
+            // A few keys go to all their Regions at the same time, so that one round of syncs stores them.
+            boolean few = whole.size() <= AsyncCommitLimits.MAX_KEYS;
+            return toRegions(whole, few ? whole.size() : MAX_CONCURRENT_REQUESTS, deadlineNs, request);
         }
         Parts parts = new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
         Iterator<Supplier<? extends CompletableFuture<?>>> requests = new Iterator<>() {
@@ -78,6 +83,31 @@ final class CommitBatcher {
             }
         };
         return ConcurrentRequests.run(() -> requests, MAX_CONCURRENT_REQUESTS);
+    }
+
+    /** Creates the request for some keys of a Region; null if no request is necessary. */
+    interface RequestMaker {
+        RegionRequest.Builder make(List<Mutation> keys);
+    }
+
+    /**
+     * Sends a request to each Region of the transaction, after its outcome is known. An unreachable Region does not stop
+     * the others; readers resolve its locks.
+     *
+     * @param last the last key to process, or null for all
+     */
+    void sendToEachRegion(ByteString last, RequestMaker maker) {
+        remaining = send(false, last, null, (route, part, untilNs) -> {
+            RegionRequest.Builder made = maker.make(part);
+            return made == null
+                    ? CompletableFuture.completedFuture(true)
+                    : client.router().call(route, made, untilNs).thenApply(result -> !result.regroup());
+        });
+    }
+
+    /** Completes when the requests of {@link #sendToEachRegion} have ended. */
+    CompletableFuture<Void> remaining() {
+        return remaining;
     }
 
     static boolean isAbove(ByteString a, ByteString b) {

@@ -6,6 +6,11 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class CommitCounters {
     private final AtomicLong onePhase = new AtomicLong();
     private final AtomicLong twoPhase = new AtomicLong();
+    private final AtomicLong async = new AtomicLong();
+
+    void countAsync() {
+        async.incrementAndGet();
+    }
 
     void countOnePhase() {
         onePhase.incrementAndGet();
@@ -17,6 +22,10 @@ public final class CommitCounters {
 
     public long onePhase() {
         return onePhase.get();
+    }
+
+    public long async() {
+        return async.get();
     }
 
     public long twoPhase() {

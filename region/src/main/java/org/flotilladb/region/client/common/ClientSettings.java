@@ -9,11 +9,21 @@ import java.util.List;
  * @param operationTimeoutMs the timeout of a read, or of all attempts of one commit
  * @param requestTimeoutMs the time after which a request without a response is repeated
  * @param lockTtlMs how long the locks of a transaction remain after its client has failed
+ * @param asyncCommit false keeps two phases for all commits over several Regions, as in a client of an older release
  */
-public record ClientSettings(List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs) {
+public record ClientSettings(
+        List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs, boolean asyncCommit) {
     private static final long OPERATION_TIMEOUT_MS = 20_000;
     private static final long REQUEST_TIMEOUT_MS = 3000;
     private static final long LOCK_TTL_MS = 6000;
+
+    public ClientSettings(List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs) {
+        this(addresses, operationTimeoutMs, requestTimeoutMs, lockTtlMs, true);
+    }
+
+    public ClientSettings withAsyncCommit(boolean enabled) {
+        return new ClientSettings(addresses, operationTimeoutMs, requestTimeoutMs, lockTtlMs, enabled);
+    }
 
     /** Settings with the default timeouts. */
     public static ClientSettings of(List<String> addresses) {

@@ -3,6 +3,7 @@ package org.flotilladb.region.client.lock;
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CheckStatusRequest;
@@ -15,10 +16,11 @@ import org.flotilladb.proto.ResolveLockRequest;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.routing.RegionClient;
+import org.flotilladb.region.runtime.FailPoints;
 
 /**
- * Resolves the locks of other transactions. It reads the status of the owner from the owner's primary key, and then
- * commits or rolls back the lock. The reads, commits and lock requests of all transactions share one instance.
+ * Resolves the locks of other transactions. It reads the status of the owner from the owner's primary key, or from
+ * all keys of an async commit, and then commits or rolls back the lock. The reads, commits and lock requests of all transactions share one instance.
  * Thread-safe.
  */
 public final class LockResolver {
@@ -84,15 +86,18 @@ public final class LockResolver {
         }
         Long commitTs = knownEnd(lock.getStartTs());
         if (commitTs != null) {
-            // This transaction has left several locks: resolves all of its locks in the Region.
+            // This transaction has left several locks: resolves all of its locks in the Region. An async commit has too
+            // few to justify the scan.
             return readTs > 0 && commitTs > readTs
                     ? CompletableFuture.completedFuture(Verdict.BYPASS)
-                    : resolveLocks(lock, commitTs, false, deadlineNs);
+                    : resolveLocks(lock, commitTs, lock.getAsyncCommit(), deadlineNs);
         }
         return client.placement()
                 .timestamp()
                 .thenCompose(now -> checkPrimary(lock, readTs, now, deadlineNs)
-                        .thenCompose(status -> handleStatus(lock, readTs, status, deadlineNs)));
+                        .thenCompose(status -> status.getAsyncCommit()
+                                ? resolveAsyncCommit(lock, readTs, now, status, deadlineNs)
+                                : handleStatus(lock, readTs, status, deadlineNs)));
     }
 
     /**
@@ -131,12 +136,64 @@ public final class LockResolver {
 
     private CompletableFuture<CheckStatusResponse> checkPrimary(
             LockInfo lock, long readTs, long nowTs, long deadlineNs) {
-        boolean expired =
-                (lock.getStartTs() >>> TIMESTAMP_LOGICAL_BITS) + lock.getTtlMs() < nowTs >>> TIMESTAMP_LOGICAL_BITS;
+        boolean expired = isExpired(lock.getStartTs(), lock.getTtlMs(), nowTs);
         return status(lock.getPrimary(), lock.getStartTs(), readTs, nowTs, expired, deadlineNs);
     }
 
-    /** Reads the status of a transaction from its primary. Fails if the primary's Region does not respond in time. */
+    private static boolean isExpired(long startTs, long ttlMs, long nowTs) {
+        return (startTs >>> TIMESTAMP_LOGICAL_BITS) + ttlMs < nowTs >>> TIMESTAMP_LOGICAL_BITS;
+    }
+
+    /** Resolves a lock of an async commit whose primary is still locked. */
+    private CompletableFuture<Verdict> resolveAsyncCommit(
+            LockInfo lock, long readTs, long nowTs, CheckStatusResponse primary, long deadlineNs) {
+        if (readTs > 0 && primary.getMinCommitTs() > readTs) {
+            return CompletableFuture.completedFuture(Verdict.BYPASS);
+        }
+        FailPoints bugs = client.environment().failPoints();
+        // Heartbeats extend only the lock of the primary.
+        boolean expired = isExpired(lock.getStartTs(), primary.getTtlMs(), nowTs);
+        if (expired && bugs.hit("async-expired-is-rollback")) {
+            return rollBackUnchecked(lock, deadlineNs);
+        }
+        long callerTs = bugs.hit("async-missing-not-pushed") ? 0 : readTs;
+        List<ByteString> keys = bugs.hit("async-secondaries-unchecked") ? List.of() : primary.getSecondariesList();
+        return AsyncCommitCheck.run(
+                        keys,
+                        primary.getMinCommitTs(),
+                        key -> status(key, lock.getStartTs(), callerTs, 0, expired, deadlineNs))
+                .thenCompose(status -> switch (status.getState()) {
+                    case COMMITTED, ROLLED_BACK -> resolveWithPrimary(lock, readTs, status, deadlineNs);
+                    case ALIVE, NOT_FOUND, UNRECOGNIZED ->
+                        bugs.hit("async-missing-is-rollback")
+                                ? rollBackUnchecked(lock, deadlineNs)
+                                : CompletableFuture.completedFuture(
+                                        status.getPushed() || callerTs != readTs ? Verdict.BYPASS : Verdict.WAIT);
+                });
+    }
+
+    /** For seeded bugs only. */
+    private CompletableFuture<Verdict> rollBackUnchecked(LockInfo lock, long deadlineNs) {
+        CheckStatusResponse status = CheckStatusResponse.newBuilder()
+                .setState(CheckStatusResponse.State.ROLLED_BACK)
+                .build();
+        return resolveWithPrimary(lock, 0, status, deadlineNs);
+    }
+
+    /** Resolves the primary, too: then one request shows the outcome, also to clients of an older release. */
+    private CompletableFuture<Verdict> resolveWithPrimary(
+            LockInfo lock, long readTs, CheckStatusResponse status, long deadlineNs) {
+        if (!lock.getKey().equals(lock.getPrimary())) {
+            // No caller waits for this request. If it fails, the next transaction checks the keys again.
+            resolveLocks(lock.toBuilder().setKey(lock.getPrimary()).build(), status.getCommitTs(), true, deadlineNs);
+        }
+        return handleStatus(lock, readTs, status, deadlineNs);
+    }
+
+    /**
+     * Reads the status of a transaction from its primary, or from any key of an async commit. Fails if the Region does
+     * not respond in time.
+     */
     public CompletableFuture<CheckStatusResponse> status(
             ByteString primary, long startTs, long callerTs, long nowTs, boolean rollbackIfMissing, long deadlineNs) {
         RegionRequest.Builder request = RegionRequest.newBuilder()
@@ -178,8 +235,10 @@ public final class LockResolver {
      * @param alone only this lock; otherwise all locks of its transaction in the Region, up to the limit of one request
      */
     private CompletableFuture<Verdict> resolveLocks(LockInfo lock, long commitTs, boolean alone, long deadlineNs) {
-        ResolveLockRequest.Builder resolve =
-                ResolveLockRequest.newBuilder().setStartTs(lock.getStartTs()).setCommitTs(commitTs);
+        ResolveLockRequest.Builder resolve = ResolveLockRequest.newBuilder()
+                .setStartTs(lock.getStartTs())
+                .setCommitTs(commitTs)
+                .setAsyncCommit(lock.getAsyncCommit());
         if (alone) {
             resolve.addKeys(lock.getKey());
         } else {
@@ -195,7 +254,12 @@ public final class LockResolver {
         }
     }
 
-    private void noteEnd(long startTs, long commitTs) {
+    /**
+     * Notes the outcome of a transaction, so that its locks need no status check.
+     *
+     * @param commitTs 0 for a rollback
+     */
+    public void noteEnd(long startTs, long commitTs) {
         synchronized (ended) {
             ended.put(startTs, commitTs);
         }

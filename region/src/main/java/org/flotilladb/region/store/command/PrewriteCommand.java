@@ -1,8 +1,10 @@
 package org.flotilladb.region.store.command;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
@@ -72,6 +74,7 @@ final class PrewriteCommand {
     void run() {
         // The transaction's own records are checked first: a repeated request must get the result of the first one.
         boolean passed = !validation.rejects(command, request.getReadsList())
+                && checkAsyncCommit()
                 && checkKeys()
                 && checkOwnRecords()
                 && checkFences()
@@ -82,6 +85,8 @@ final class PrewriteCommand {
         }
         if (request.getOnePhase() && remaining.size() == keys.size()) {
             commit();
+        } else if (request.getAsyncCommit()) {
+            lockForAsyncCommit();
         } else {
             lock();
         }
@@ -96,6 +101,14 @@ final class PrewriteCommand {
     private boolean end(KeyError.Builder error) {
         answer.addErrors(error);
         return end();
+    }
+
+    private boolean checkAsyncCommit() {
+        return !request.getAsyncCommit()
+                || AsyncCommitLimits.allow(request)
+                || end(KeyError.newBuilder()
+                        .setRefused(
+                                "invalid prewrite: an async commit may only write a few keys, and not in one phase"));
     }
 
     /** Checks that the keys are valid and that no latch blocks them. */
@@ -160,6 +173,10 @@ final class PrewriteCommand {
             LockRecord own = mayBeLocked ? MvccCommands.ownLock(data, key, startTs, shared) : null;
             if (own == null) {
                 remaining.add(new Write(mutation, newest, mayBeLocked));
+            } else if (own.isAsyncCommit() != request.getAsyncCommit()) {
+                // The two kinds of locks have different rules for the outcome.
+                return end(KeyError.newBuilder()
+                        .setRefused("invalid prewrite: the transaction has locks of another commit protocol"));
             } else {
                 answer.setMinCommitTs(Math.max(answer.getMinCommitTs(), own.minCommitTs()));
             }
@@ -249,13 +266,34 @@ final class PrewriteCommand {
         propose(writes, keys, answer.setMinCommitTs(minCommitTs));
     }
 
+    /**
+     * Proposes the locks of an async commit. The transaction may commit at their min_commit_ts, so the leader chooses it
+     * like the timestamp of a one-phase commit.
+     */
+    private void lockForAsyncCommit() {
+        KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
+        keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
+        long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(peer.maxTs());
+        hold.commitTs = store.failPoints().hit("async-latches-invisible") ? KeyLatches.INVISIBLE : minCommitTs;
+        byte[] primary = request.getPrimary().toByteArray();
+        MvccCommands.Writes writes = new MvccCommands.Writes();
+        for (Write write : remaining) {
+            List<ByteString> secondaries =
+                    write.mutation.getKey().equals(request.getPrimary()) ? request.getSecondariesList() : List.of();
+            MvccCommands.prewrite(
+                    write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, writes);
+        }
+        // After a merge, a repeated request can have keys that were locked before.
+        propose(writes, keys, answer.setMinCommitTs(Math.max(minCommitTs, answer.getMinCommitTs())));
+    }
+
     /** Proposes a one-phase commit. The leader chooses the commit timestamp. */
     private void commit() {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
         keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
-        long commitTs = commitTs();
+        long commitTs = commitTs(peer.maxTs());
         ReadValidation.Verdict verdict = validation.validate(request, commitTs);
         if (verdict != ReadValidation.Verdict.UNCHANGED) {
             keys.forEach(key -> peer.latches.release(key.key(), key.shared()));
@@ -272,8 +310,8 @@ final class PrewriteCommand {
     }
 
     /** A timestamp above all reads of this Region, and above all that the transaction has read. */
-    private long commitTs() {
-        long highest = Math.max(Math.max(startTs, request.getMinCommitTs()), peer.maxTs());
+    private long commitTs(long maxTs) {
+        long highest = Math.max(Math.max(startTs, request.getMinCommitTs()), maxTs);
         for (Mutation mutation : request.getMutationsList()) {
             highest = Math.max(highest, mutation.getForUpdateTs());
         }

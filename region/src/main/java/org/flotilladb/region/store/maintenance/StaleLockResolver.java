@@ -1,9 +1,11 @@
 package org.flotilladb.region.store.maintenance;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.flotilladb.proto.AsyncCommitTally;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.Context;
@@ -26,7 +28,7 @@ import org.flotilladb.region.store.replica.RegionPeer;
 
 /**
  * Resolves the locks at or below a safe point. For each lock, the leader checks the transaction status at the primary,
- * and resolves all locks of that transaction in the Region accordingly. There are no retries here: the next scan finds
+ * or at all keys of an async commit, and resolves all locks of that transaction in the Region accordingly. There are no retries here: the next scan finds
  * the remaining locks again. Used by the loop only, except {@link Walk}.
  */
 public final class StaleLockResolver {
@@ -97,15 +99,46 @@ public final class StaleLockResolver {
     }
 
     private void ask(RegionPeer peer, LockInfo lock, long nowTs) {
-        boolean expired =
-                TimestampFormat.physicalMs(lock.getStartTs()) + lock.getTtlMs() < TimestampFormat.physicalMs(nowTs);
+        boolean expired = isExpired(lock.getStartTs(), lock.getTtlMs(), nowTs);
+        checkStatus(lock.getPrimary(), lock.getStartTs(), nowTs, expired, primary -> {
+            if (primary.getAsyncCommit()) {
+                checkSecondaries(peer, lock, primary, nowTs);
+            } else {
+                answered(peer, lock, primary);
+            }
+        });
+    }
+
+    private static boolean isExpired(long startTs, long ttlMs, long nowTs) {
+        return TimestampFormat.physicalMs(startTs) + ttlMs < TimestampFormat.physicalMs(nowTs);
+    }
+
+    /** Determines the outcome of an async commit whose primary is still locked. */
+    private void checkSecondaries(RegionPeer peer, LockInfo lock, CheckStatusResponse primary, long nowTs) {
+        boolean expired = isExpired(lock.getStartTs(), primary.getTtlMs(), nowTs);
+        AsyncCommitTally tally = new AsyncCommitTally(primary.getSecondariesCount(), primary.getMinCommitTs());
+        if (tally.status() != null) {
+            answered(peer, lock, tally.status());
+        }
+        for (ByteString key : primary.getSecondariesList()) {
+            checkStatus(key, lock.getStartTs(), 0, expired, secondary -> {
+                if (tally.add(secondary)) {
+                    answered(peer, lock, tally.status());
+                }
+            });
+        }
+    }
+
+    /** The callback runs in the loop, at most once. */
+    private void checkStatus(
+            ByteString key, long startTs, long nowTs, boolean rollbackIfMissing, Consumer<CheckStatusResponse> answer) {
         CheckStatusRequest statusRequest = CheckStatusRequest.newBuilder()
-                .setPrimary(lock.getPrimary())
-                .setStartTs(lock.getStartTs())
+                .setPrimary(key)
+                .setStartTs(startTs)
                 .setCurrentTs(nowTs)
-                .setRollbackIfMissing(expired)
+                .setRollbackIfMissing(rollbackIfMissing)
                 .build();
-        cluster.route(lock.getPrimary(), route -> {
+        cluster.route(key, route -> {
             Region region = route.getRegion();
             // The Placement Driver may not know the leader yet.
             long storeId = route.getLeaderStoreId() == 0 ? region.getPeers(0).getStoreId() : route.getLeaderStoreId();
@@ -115,7 +148,11 @@ public final class StaleLockResolver {
                         .setContext(context(region, leader.getId()))
                         .setCheckStatus(statusRequest)
                         .build();
-                send(storeId, request, response -> loop.accept(() -> answered(peer, lock, response)));
+                send(storeId, request, response -> {
+                    if (response.hasCheckStatus()) {
+                        loop.accept(() -> answer.accept(response.getCheckStatus()));
+                    }
+                });
             }
         });
     }
@@ -136,17 +173,16 @@ public final class StaleLockResolver {
         }
     }
 
-    private void answered(RegionPeer peer, LockInfo lock, RegionResponse response) {
-        CheckStatusResponse status = response.getCheckStatus();
-        boolean ended = response.hasCheckStatus()
-                && (status.getState() == CheckStatusResponse.State.COMMITTED
-                        || status.getState() == CheckStatusResponse.State.ROLLED_BACK);
+    private void answered(RegionPeer peer, LockInfo lock, CheckStatusResponse status) {
+        boolean ended = status.getState() == CheckStatusResponse.State.COMMITTED
+                || status.getState() == CheckStatusResponse.State.ROLLED_BACK;
         if (ended && peer.serving()) {
             RegionRequest request = RegionRequest.newBuilder()
                     .setContext(context(peer.region(), peer.peerId()))
                     .setResolveLock(ResolveLockRequest.newBuilder()
                             .setStartTs(lock.getStartTs())
-                            .setCommitTs(status.getCommitTs()))
+                            .setCommitTs(status.getCommitTs())
+                            .setAsyncCommit(lock.getAsyncCommit()))
                     .build();
             local.ask(request, done -> {});
         }

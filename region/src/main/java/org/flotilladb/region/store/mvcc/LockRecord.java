@@ -1,7 +1,11 @@
 package org.flotilladb.region.store.mvcc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.MutationKind;
 
@@ -9,46 +13,91 @@ import org.flotilladb.proto.MutationKind;
  * A lock in the family LOCK.
  *
  * @param value the value that a PUT will write; null if it is in the family DEFAULT, or for other kinds
+ * @param secondaries null unless the lock belongs to an async commit; then the other keys of the transaction on the
+ *     primary, and empty on these keys
  */
 public record LockRecord(
-        MutationKind kind, byte[] primary, long startTs, long ttlMs, long forUpdateTs, long minCommitTs, byte[] value) {
+        MutationKind kind,
+        byte[] primary,
+        long startTs,
+        long ttlMs,
+        long forUpdateTs,
+        long minCommitTs,
+        byte[] value,
+        List<ByteString> secondaries) {
 
     private static final int FIXED_BYTES = 2 + 4 * 8 + 4;
+    private static final int HAS_VALUE = 1;
+    private static final int ASYNC_COMMIT = 2;
 
-    /** The stored form: kind, flag, four timestamps, length of the primary, primary, value. */
+    /** A lock of a two-phase commit. */
+    public LockRecord(
+            MutationKind kind,
+            byte[] primary,
+            long startTs,
+            long ttlMs,
+            long forUpdateTs,
+            long minCommitTs,
+            byte[] value) {
+        this(kind, primary, startTs, ttlMs, forUpdateTs, minCommitTs, value, null);
+    }
+
+    /**
+     * The stored form: kind, flags, four timestamps, length of the primary, primary, value. An async commit has the
+     * number of secondaries before the value, and each one with its length.
+     */
     public byte[] encode() {
-        int valueLength = value == null ? 0 : value.length;
-        byte[] bytes = new byte[FIXED_BYTES + primary.length + valueLength];
-        bytes[0] = (byte) kind.getNumber();
-        bytes[1] = (byte) (value == null ? 0 : 1);
-        MvccKeys.putLong(bytes, 2, startTs);
-        MvccKeys.putLong(bytes, 10, ttlMs);
-        MvccKeys.putLong(bytes, 18, forUpdateTs);
-        MvccKeys.putLong(bytes, 26, minCommitTs);
-        bytes[34] = (byte) (primary.length >>> 24);
-        bytes[35] = (byte) (primary.length >>> 16);
-        bytes[36] = (byte) (primary.length >>> 8);
-        bytes[37] = (byte) primary.length;
-        System.arraycopy(primary, 0, bytes, FIXED_BYTES, primary.length);
-        if (value != null) {
-            System.arraycopy(value, 0, bytes, FIXED_BYTES + primary.length, valueLength);
+        int sizeBytes = FIXED_BYTES + primary.length + (value == null ? 0 : value.length);
+        if (isAsyncCommit()) {
+            sizeBytes += Integer.BYTES;
+            for (ByteString key : secondaries) {
+                sizeBytes += Integer.BYTES + key.size();
+            }
         }
-        return bytes;
+        ByteBuffer bytes = ByteBuffer.allocate(sizeBytes)
+                .put((byte) kind.getNumber())
+                .put((byte) ((value == null ? 0 : HAS_VALUE) | (isAsyncCommit() ? ASYNC_COMMIT : 0)))
+                .putLong(startTs)
+                .putLong(ttlMs)
+                .putLong(forUpdateTs)
+                .putLong(minCommitTs)
+                .putInt(primary.length)
+                .put(primary);
+        if (isAsyncCommit()) {
+            bytes.putInt(secondaries.size());
+            secondaries.forEach(key -> key.copyTo(bytes.putInt(key.size())));
+        }
+        if (value != null) {
+            bytes.put(value);
+        }
+        return bytes.array();
     }
 
     public static LockRecord decode(byte[] bytes) {
-        MutationKind kind = MutationKind.forNumber(bytes[0]);
-        int primaryLength =
-                (bytes[34] & 0xff) << 24 | (bytes[35] & 0xff) << 16 | (bytes[36] & 0xff) << 8 | (bytes[37] & 0xff);
-        int valueAt = FIXED_BYTES + primaryLength;
+        ByteBuffer rest = ByteBuffer.wrap(bytes).position(FIXED_BYTES - Integer.BYTES);
+        byte[] primary = new byte[rest.getInt()];
+        rest.get(primary);
+        List<ByteString> secondaries = null;
+        if ((bytes[1] & ASYNC_COMMIT) != 0) {
+            secondaries = new ArrayList<>();
+            for (int left = rest.getInt(); left > 0; left--) {
+                secondaries.add(ByteString.copyFrom(rest, rest.getInt()));
+            }
+        }
         return new LockRecord(
-                kind,
-                Arrays.copyOfRange(bytes, FIXED_BYTES, valueAt),
+                MutationKind.forNumber(bytes[0]),
+                primary,
                 MvccKeys.getLong(bytes, 2),
                 MvccKeys.getLong(bytes, 10),
                 MvccKeys.getLong(bytes, 18),
                 MvccKeys.getLong(bytes, 26),
-                bytes[1] == 0 ? null : Arrays.copyOfRange(bytes, valueAt, bytes.length));
+                (bytes[1] & HAS_VALUE) == 0 ? null : Arrays.copyOfRange(bytes, rest.position(), bytes.length),
+                secondaries);
+    }
+
+    /** Whether the transaction is committed as soon as all its keys have their locks. */
+    public boolean isAsyncCommit() {
+        return secondaries != null;
     }
 
     /** Whether the commit changes the value that readers see. */
@@ -68,11 +117,11 @@ public record LockRecord(
     }
 
     LockRecord withMinCommitTs(long newMinCommitTs) {
-        return new LockRecord(kind, primary, startTs, ttlMs, forUpdateTs, newMinCommitTs, value);
+        return new LockRecord(kind, primary, startTs, ttlMs, forUpdateTs, newMinCommitTs, value, secondaries);
     }
 
     LockRecord withTtlMs(long newTtlMs) {
-        return new LockRecord(kind, primary, startTs, newTtlMs, forUpdateTs, minCommitTs, value);
+        return new LockRecord(kind, primary, startTs, newTtlMs, forUpdateTs, minCommitTs, value, secondaries);
     }
 
     /** The information with which a client finds the transaction of the lock. */
@@ -84,6 +133,7 @@ public record LockRecord(
                 .setTtlMs(ttlMs)
                 .setMinCommitTs(minCommitTs)
                 .setKind(kind)
+                .setAsyncCommit(isAsyncCommit())
                 .build();
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.mvcc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,6 +11,7 @@ import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
+import org.flotilladb.proto.ResolveLockRequest;
 import org.flotilladb.proto.WriteConflict;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -23,7 +25,8 @@ import org.flotilladb.region.runtime.KvStore;
  * <p>The caller must hold the latches of the keys from before the evaluation until the writes are applied.
  *
  * <p>The protocol is Percolator (Peng and Dabek, "Large-scale incremental processing using distributed transactions and
- * notifications", 2010), with one-phase commit, shared locks and rollback records in a separate family.
+ * notifications", 2010), with one-phase commit, async commit, shared locks and rollback records in a separate
+ * family.
  */
 public final class MvccCommands {
     private MvccCommands() {}
@@ -249,9 +252,25 @@ public final class MvccCommands {
         return lock.startTs() == startTs ? lock : null;
     }
 
-    /** Writes the lock of a prewrite. */
+    /** Writes the lock of a two-phase commit. */
     public static void prewrite(
             Mutation mutation, byte[] primary, long startTs, long ttlMs, long minCommitTs, Writes writes) {
+        prewrite(mutation, primary, startTs, ttlMs, minCommitTs, null, writes);
+    }
+
+    /**
+     * Writes the lock of a prewrite.
+     *
+     * @param secondaries see {@link LockRecord}
+     */
+    public static void prewrite(
+            Mutation mutation,
+            byte[] primary,
+            long startTs,
+            long ttlMs,
+            long minCommitTs,
+            List<ByteString> secondaries,
+            Writes writes) {
         byte[] key = mutation.getKey().toByteArray();
         byte[] value = null;
         if (mutation.getKind() == MutationKind.PUT || mutation.getKind() == MutationKind.INSERT) {
@@ -264,7 +283,14 @@ public final class MvccCommands {
             value = mutation.getValue().toByteArray();
         }
         LockRecord lock = new LockRecord(
-                mutation.getKind(), primary, startTs, ttlMs, mutation.getForUpdateTs(), minCommitTs, value);
+                mutation.getKind(),
+                primary,
+                startTs,
+                ttlMs,
+                mutation.getForUpdateTs(),
+                minCommitTs,
+                value,
+                secondaries);
         byte[] at = LockRecord.isShared(mutation.getKind()) ? MvccKeys.sharedLock(key, startTs) : MvccKeys.prefix(key);
         writes.put(Family.FAMILY_LOCK, at, lock.encode());
     }
@@ -333,6 +359,26 @@ public final class MvccCommands {
         return LockRecord.isShared(lock.kind()) ? MvccKeys.sharedLock(key, lock.startTs()) : MvccKeys.prefix(key);
     }
 
+    /** The error for a rollback of this lock by a sender that does not know async commit; null if it is safe. */
+    public static KeyError protectAsyncCommit(LockRecord lock) {
+        return lock == null || !lock.isAsyncCommit()
+                ? null
+                : KeyError.newBuilder()
+                        .setRefused("the lock belongs to an async commit, which may be committed: check all its keys")
+                        .build();
+    }
+
+    /**
+     * Whether a request may not resolve this lock. A sender that does not know async commit rolls back only after the
+     * primary has reported a rollback, so the primary cannot have a lock then.
+     */
+    public static boolean staysLocked(LockRecord lock, byte[] key, ResolveLockRequest request) {
+        return lock.isAsyncCommit()
+                && request.getCommitTs() == 0
+                && !request.getAsyncCommit()
+                && Arrays.equals(key, lock.primary());
+    }
+
     /**
      * Rolls back one key, and writes a record that prevents a later commit of this transaction.
      *
@@ -392,6 +438,15 @@ public final class MvccCommands {
             }
             writes.put(Family.FAMILY_ROLLBACK, MvccKeys.rollback(primary, startTs), new byte[0]);
             return answer.setState(CheckStatusResponse.State.ROLLED_BACK).build();
+        }
+        if (lock.isAsyncCommit()) {
+            // The transaction may be committed at this min_commit_ts, also if the lock has expired.
+            return answer.setState(CheckStatusResponse.State.ALIVE)
+                    .setTtlMs(lock.ttlMs())
+                    .setMinCommitTs(lock.minCommitTs())
+                    .setAsyncCommit(true)
+                    .addAllSecondaries(lock.secondaries())
+                    .build();
         }
         if (TimestampFormat.physicalMs(startTs) + lock.ttlMs() < TimestampFormat.physicalMs(currentTs)) {
             rollback(reader, primary, startTs, writes);

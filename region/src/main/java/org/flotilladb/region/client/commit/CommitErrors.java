@@ -1,0 +1,45 @@
+package org.flotilladb.region.client.commit;
+
+import org.flotilladb.proto.KeyError;
+import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.client.lock.LockErrors;
+
+/** Creates the exceptions of a commit. */
+final class CommitErrors {
+    private CommitErrors() {}
+
+    static ClientException rejection(KeyError error) {
+        if (error.hasDeadlock()) {
+            return LockErrors.deadlock(error.getDeadlock());
+        }
+        String why = "";
+        if (error.hasConflict()) {
+            why = "another transaction has changed one of its rows ("
+                    + error.getConflict().getReason() + ")";
+        } else if (!error.getAlreadyExists().isEmpty()) {
+            why = "another transaction has inserted a row with the same key";
+        } else if (!error.getAborted().isEmpty()) {
+            why = error.getAborted();
+        } else {
+            why = error.getRefused();
+        }
+        return new ClientException(
+                ClientException.Kind.CONFLICT, "The transaction was not committed, run it again: " + why + ".");
+    }
+
+    static ClientException unknownOutcome(ClientException why) {
+        return new ClientException(
+                ClientException.Kind.UNKNOWN_OUTCOME,
+                "The outcome of the commit is unknown (" + why.getMessage()
+                        + "): check whether the transaction is committed before you run it again.");
+    }
+
+    /** The error of a transaction that is rolled back after an attempt with an unknown outcome. */
+    static ClientException rolledBack(ClientException why) {
+        return why.kind() == ClientException.Kind.CONFLICT
+                ? why
+                : new ClientException(
+                        ClientException.Kind.CONFLICT,
+                        "The transaction was not committed, run it again: " + why.getMessage());
+    }
+}

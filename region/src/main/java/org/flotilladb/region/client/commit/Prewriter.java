@@ -1,0 +1,238 @@
+package org.flotilladb.region.client.commit;
+
+import com.google.protobuf.ByteString;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.flotilladb.proto.KeyError;
+import org.flotilladb.proto.LockInfo;
+import org.flotilladb.proto.Mutation;
+import org.flotilladb.proto.MutationKind;
+import org.flotilladb.proto.PrewriteRequest;
+import org.flotilladb.proto.PrewriteResponse;
+import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.region.client.buffer.WriteBuffer;
+import org.flotilladb.region.client.common.RetryBackoff;
+import org.flotilladb.region.client.lock.LockErrors;
+import org.flotilladb.region.client.lock.LockResolver;
+import org.flotilladb.region.client.routing.RegionCache.Route;
+import org.flotilladb.region.client.routing.RegionClient;
+
+/**
+ * The prewrites of one transaction, for all commit protocols: creates the requests, waits for the locks of other
+ * transactions, and keeps the deadline of the commit. Thread-safe: the Regions respond on any thread.
+ */
+final class Prewriter {
+    private static final long LOCK_WAIT_MS = 1000;
+
+    private final RegionClient client;
+    private final LockResolver resolver;
+    private final CommitInput transaction;
+    private final ByteString primary;
+    /** Start timestamps of lock owners that were found alive. */
+    private final ConcurrentSkipListSet<Long> liveOwners = new ConcurrentSkipListSet<>();
+
+    private final long locksUntilNs;
+    private volatile long deadlineNs;
+    private volatile boolean maybeExecuted;
+    private volatile long committedTs;
+
+    /** What a protocol adds to the prewrites of its keys. */
+    interface Protocol {
+        /** Called before each attempt. */
+        void prepare(PrewriteRequest.Builder request, List<Mutation> keys);
+
+        /** Called when these keys have their locks. */
+        default void locked(List<Mutation> keys, long minCommitTs) {}
+    }
+
+    /** @param lockWaitMs how long to wait for rows that other transactions have locked but not written */
+    Prewriter(RegionClient client, LockResolver resolver, CommitInput transaction, long lockWaitMs) {
+        this.client = client;
+        this.resolver = resolver;
+        this.transaction = transaction;
+        this.primary = choosePrimary();
+        this.deadlineNs = client.router().deadlineNs();
+        this.locksUntilNs = client.nowNs() + lockWaitMs * 1_000_000L;
+    }
+
+    /** The first written key, otherwise the first locked key. */
+    private ByteString choosePrimary() {
+        ByteString locked = null;
+        Iterator<Mutation> keys = transaction.buffer().mutations(false);
+        while (keys.hasNext()) {
+            Mutation mutation = keys.next();
+            if (WriteBuffer.writes(mutation.getKind())) {
+                return mutation.getKey();
+            }
+            if (locked == null && mutation.getKind() == MutationKind.LOCK) {
+                locked = mutation.getKey();
+            }
+        }
+        return locked != null
+                ? locked
+                : transaction.buffer().mutations(false).next().getKey();
+    }
+
+    ByteString primary() {
+        return primary;
+    }
+
+    long startTs() {
+        return transaction.startTs();
+    }
+
+    /** The deadline of the commit. Progress extends it. */
+    long deadlineNs() {
+        return deadlineNs;
+    }
+
+    boolean isPastDeadline() {
+        return client.nowNs() > deadlineNs;
+    }
+
+    /** Whether a request of {@link #lockAll} may have written locks that no response has reported. */
+    boolean maybeExecuted() {
+        return maybeExecuted;
+    }
+
+    /** The commit timestamp if a request of {@link #lockAll} has found the transaction committed, otherwise 0. */
+    long committedTs() {
+        return committedTs;
+    }
+
+    PrewriteRequest.Builder request(List<Mutation> keys) {
+        return PrewriteRequest.newBuilder()
+                .addAllMutations(keys)
+                .setPrimary(primary)
+                .setStartTs(transaction.startTs())
+                .setTtlMs(ttlMs())
+                .setMinCommitTs(transaction.minCommitTs())
+                .setWaitMs(lockWaitMs())
+                .addAllLookedInto(liveOwners)
+                .setTransactionSize(transaction.buffer().size())
+                .addAllPlanned(transaction.schemaVersions())
+                .setMakesRoom(transaction.freesSpace());
+    }
+
+    /** A Store that waits for a lock must respond before this client's request timeout. */
+    private long lockWaitMs() {
+        long leftMs = (locksUntilNs - client.nowNs()) / 1_000_000L;
+        return Math.max(
+                0, Math.min(leftMs, Math.min(LOCK_WAIT_MS, client.settings().requestTimeoutMs() / 2)));
+    }
+
+    /** Whether the wait for these locks has timed out. Only its owner releases a lock in a leader's memory. */
+    private boolean isWaitOver(List<KeyError> locks) {
+        if (locks.stream().noneMatch(error -> error.getLocked().getInMemory())) {
+            return isPastDeadline();
+        }
+        deadlineNs = client.router().deadlineNs();
+        return client.nowNs() - locksUntilNs >= 0;
+    }
+
+    /** The time to live of a lock counts from the start of the transaction, which may be long ago. */
+    long ttlMs() {
+        return (client.nowNs() - transaction.startedNs()) / 1_000_000L
+                + client.settings().lockTtlMs();
+    }
+
+    /** Prewrites all keys. Completes when no request is in progress, also after a failure. */
+    CompletableFuture<Void> lockAll(CommitBatcher batcher, Protocol protocol) {
+        return batcher.send(
+                true,
+                null,
+                this::deadlineNs,
+                (route, keys, untilNs) -> lock(
+                        route,
+                        keys,
+                        protocol,
+                        new RetryBackoff(client.environment().random())));
+    }
+
+    /**
+     * Prewrites keys of one Region.
+     *
+     * @return false if the Region has changed
+     */
+    private CompletableFuture<Boolean> lock(Route route, List<Mutation> keys, Protocol protocol, RetryBackoff backoff) {
+        PrewriteRequest.Builder request = request(keys);
+        protocol.prepare(request, keys);
+        return client.router()
+                .call(route, RegionRequest.newBuilder().setPrewrite(request), deadlineNs)
+                .thenCompose(result -> {
+                    if (result.maybeExecuted()) {
+                        maybeExecuted = true;
+                    }
+                    if (result.failure() != null) {
+                        return CompletableFuture.failedFuture(result.failure());
+                    }
+                    if (result.regroup()) {
+                        return CompletableFuture.completedFuture(false);
+                    }
+                    PrewriteResponse response = result.response().getPrewrite();
+                    if (response.getOnePhaseCommitTs() > 0) {
+                        // An earlier attempt in one phase has committed the transaction, or another client has found
+                        // all locks of
+                        // an async commit.
+                        committedTs = response.getOnePhaseCommitTs();
+                        return CompletableFuture.completedFuture(true);
+                    }
+                    if (response.getErrorsCount() > 0) {
+                        return awaitLocks(response, backoff).thenCompose(free -> lock(route, keys, protocol, backoff));
+                    }
+                    protocol.locked(keys, response.getMinCommitTs());
+                    // The deadline applies to progress, not to the whole commit, which may take long for a large
+                    // transaction.
+                    deadlineNs = client.router().deadlineNs();
+                    return CompletableFuture.completedFuture(true);
+                });
+    }
+
+    /**
+     * Handles keys that could not be locked. Completes when the prewrite can be repeated, or fails if the transaction
+     * cannot commit.
+     */
+    CompletableFuture<Void> awaitLocks(PrewriteResponse response, RetryBackoff backoff) {
+        List<KeyError> locks = response.getErrorsList();
+        for (KeyError error : locks) {
+            if (!error.hasLocked()) {
+                return CompletableFuture.failedFuture(CommitErrors.rejection(error));
+            }
+        }
+        if (isWaitOver(locks)) {
+            return CompletableFuture.failedFuture(
+                    LockErrors.timeout(locks.get(0).getLocked()));
+        }
+        return checkOwners(locks)
+                .thenCompose(wait -> wait
+                        ? client.later(backoff.nextNs(), () -> CompletableFuture.<Void>completedFuture(null))
+                        : CompletableFuture.<Void>completedFuture(null));
+    }
+
+    /**
+     * Checks the status of the lock owners.
+     *
+     * @return whether an owner is alive, so that the client must wait
+     */
+    private CompletableFuture<Boolean> checkOwners(List<KeyError> locks) {
+        List<CompletableFuture<LockResolver.Verdict>> verdicts =
+                locks.stream().map(error -> checkOwner(error.getLocked())).toList();
+        return CompletableFuture.allOf(verdicts.toArray(new CompletableFuture<?>[0]))
+                .thenApply(done -> verdicts.stream().anyMatch(v -> v.join() == LockResolver.Verdict.WAIT));
+    }
+
+    /**
+     * Checks one lock owner. The next prewrite names the owner if it is alive. The Store then waits for it and detects
+     * deadlocks.
+     */
+    private CompletableFuture<LockResolver.Verdict> checkOwner(LockInfo lock) {
+        return resolver.resolve(lock, 0, deadlineNs).thenApply(verdict -> {
+            if (verdict == LockResolver.Verdict.WAIT) {
+                liveOwners.add(lock.getStartTs());
+            }
+            return verdict;
+        });
+    }
+}
