@@ -355,6 +355,16 @@ public final class CommandExecutor {
         }
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (LatchedKey key : keys) {
+            KeyError refused = request.getAsyncCommit()
+                    ? null
+                    : MvccCommands.protectAsyncCommit(
+                            MvccCommands.ownLock(store.data(), key.key(), request.getStartTs()));
+            if (refused != null) {
+                command.answer.accept(RegionResponse.newBuilder()
+                        .setRollback(RollbackResponse.newBuilder().setError(refused))
+                        .build());
+                return;
+            }
             long committedTs = MvccCommands.rollback(store.data(), key.key(), request.getStartTs(), writes);
             if (committedTs > 0) {
                 command.answer.accept(RegionResponse.newBuilder()
@@ -439,7 +449,8 @@ public final class CommandExecutor {
         }
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (LatchedKey key : keys) {
-            if (MvccCommands.ownLock(store.data(), key.key(), request.getStartTs()) == null) {
+            LockRecord lock = MvccCommands.ownLock(store.data(), key.key(), request.getStartTs());
+            if (lock == null || MvccCommands.staysLocked(lock, key.key(), request)) {
                 continue;
             }
             if (request.getCommitTs() == 0) {

@@ -106,6 +106,7 @@ final class DatabaseRights implements AccessRights {
 
     private boolean permits(PrewriteRequest request) {
         return contains(request.getPrimary())
+                && containsAll(request.getSecondariesList())
                 && request.getMutationsList().stream().allMatch(this::contains)
                 && request.getReadsList().stream().allMatch(this::canRead);
     }
