@@ -160,6 +160,11 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public void changesCatalog() {
+        transaction.buffer().markCatalogChange();
+    }
+
+    @Override
     public void dropRange(byte[] start, byte[] end) {
         buffered(() -> transaction.dropRange(start, end));
     }

@@ -123,6 +123,9 @@ public interface KeyTransaction {
      */
     default void makesRoom() {}
 
+    /** Declares that the transaction commits a DDL statement. All statements of all processes depend on its locks. */
+    default void changesCatalog() {}
+
     /**
      * Under SERIALIZABLE, adds the key to the transaction's reads: the commit fails if another transaction has written
      * it since the start.

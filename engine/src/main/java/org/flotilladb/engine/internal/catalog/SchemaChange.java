@@ -165,6 +165,7 @@ public final class SchemaChange {
                     KeySpaceException.Kind.CONFLICT,
                     "The catalog was changed by another process while this statement changed it: run it again.");
         }
+        ending.changesCatalog();
         ending.put(versionKey, before.next(tables).toBytes());
         ending.delete(announcementKey());
     }

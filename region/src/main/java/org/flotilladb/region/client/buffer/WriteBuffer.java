@@ -51,6 +51,7 @@ public final class WriteBuffer {
     private long bytes;
     private long takenBytes;
     private int writeCount;
+    private boolean changesCatalog;
 
     public WriteBuffer(TransactionMemory memory) {
         this.memory = memory;
@@ -297,6 +298,15 @@ public final class WriteBuffer {
     }
 
     // ---- the commit ------------------------------------------------------------------------------------------------
+
+    /** Marks the transaction of a DDL statement, which does not use an async commit. */
+    public void markCatalogChange() {
+        changesCatalog = true;
+    }
+
+    public boolean changesCatalog() {
+        return changesCatalog;
+    }
 
     /**
      * The mutations to commit, in key order. They are created on demand, so the buffer must not change during the
