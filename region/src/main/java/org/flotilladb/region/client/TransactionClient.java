@@ -113,6 +113,11 @@ public final class TransactionClient {
         return commits;
     }
 
+    /** Removes the locks that the last commit may still have. Called before the database closes. */
+    public void sendDeferredCommit() {
+        resolver.deferred().send();
+    }
+
     /** The number of requests that were sent again because a Region had split, moved or lost its leader. */
     public long retries() {
         return regionClient.router().retries();

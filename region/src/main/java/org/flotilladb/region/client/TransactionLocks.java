@@ -271,6 +271,7 @@ final class TransactionLocks {
             release(attempt);
             return waitCancelled();
         }
+        resolver.deferred().sendIfLocked(part);
         long requestTimeoutMs = client.settings().requestTimeoutMs();
         long deadlineNs = Math.max(attempt.deadlineNs, nowNs) + requestTimeoutMs * 1_000_000L;
         // A live leader responds earlier, at the latest to report a repeated request.

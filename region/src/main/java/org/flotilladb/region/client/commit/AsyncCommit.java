@@ -11,6 +11,7 @@ import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.PrewriteRequest;
+import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.region.client.common.ClientException;
@@ -37,6 +38,8 @@ final class AsyncCommit implements Prewriter.Protocol {
     private final TreeSet<ByteString> unconfirmed = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     /** The highest min_commit_ts of the confirmed locks. Guarded by this. */
     private long minCommitTs;
+    /** Whether other requests may wait for the locks. */
+    private volatile boolean isAwaited;
 
     AsyncCommit(
             RegionClient client,
@@ -66,10 +69,11 @@ final class AsyncCommit implements Prewriter.Protocol {
                 && client.placement().clusterVersion() >= ClusterVersion.ASYNC_COMMIT
                 && transaction.reads().isEmpty()
                 && !transaction.freesSpace()
+                && !transaction.buffer().changesCatalog()
                 && AsyncCommitLimits.allow(whole);
     }
 
-    /** Completes with the outcome. The requests that remove the locks are then in progress. */
+    /** Completes with the outcome. The requests that remove the locks follow. */
     CompletableFuture<Void> run() {
         PrimaryHeartbeats heartbeats = new PrimaryHeartbeats(client, prewriter);
         heartbeats.start();
@@ -94,7 +98,9 @@ final class AsyncCommit implements Prewriter.Protocol {
     }
 
     @Override
-    public synchronized void locked(List<Mutation> keys, long lockedMinCommitTs) {
+    public synchronized void locked(List<Mutation> keys, PrewriteResponse response) {
+        long lockedMinCommitTs = response.getMinCommitTs();
+        isAwaited |= response.getHasWaiters();
         keys.forEach(mutation -> unconfirmed.remove(mutation.getKey()));
         boolean lastOnly = client.environment().failPoints().hit("async-commit-ts-of-one-region");
         minCommitTs = lastOnly ? lockedMinCommitTs : Math.max(minCommitTs, lockedMinCommitTs);
@@ -114,12 +120,23 @@ final class AsyncCommit implements Prewriter.Protocol {
     }
 
     /**
-     * Sends the commits before the caller continues. So its next request for one of these keys arrives after the commit,
-     * and waits for the latch in the Store.
+     * Unless they are deferred, the commits leave before the caller continues. So its next request for one of these keys
+     * arrives after them, and waits for the latch in the Store.
      */
     private CompletableFuture<Void> committed(long commitTs) {
         counters.countAsync();
         resolver.noteEnd(startTs, commitTs);
+        if (isAwaited) {
+            sendCommits(commitTs);
+        } else {
+            List<ByteString> keys =
+                    batcher.whole().stream().map(Mutation::getKey).toList();
+            resolver.deferred().add(startTs, keys, () -> sendCommits(commitTs));
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private void sendCommits(long commitTs) {
         batcher.sendToEachRegion(null, keys -> {
             CommitRequest.Builder commit = CommitRequest.newBuilder()
                     .setStartTs(startTs)
@@ -128,7 +145,6 @@ final class AsyncCommit implements Prewriter.Protocol {
             keys.forEach(mutation -> commit.addKeys(mutation.getKey()));
             return RegionRequest.newBuilder().setCommit(commit);
         });
-        return CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<Void> failed(ClientException why) {

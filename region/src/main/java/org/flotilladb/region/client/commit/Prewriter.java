@@ -44,7 +44,7 @@ final class Prewriter {
         void prepare(PrewriteRequest.Builder request, List<Mutation> keys);
 
         /** Called when these keys have their locks. */
-        default void locked(List<Mutation> keys, long minCommitTs) {}
+        default void locked(List<Mutation> keys, PrewriteResponse response) {}
     }
 
     /** @param lockWaitMs how long to wait for rows that other transactions have locked but not written */
@@ -182,7 +182,7 @@ final class Prewriter {
                     if (response.getErrorsCount() > 0) {
                         return awaitLocks(response, backoff).thenCompose(free -> lock(route, keys, protocol, backoff));
                     }
-                    protocol.locked(keys, response.getMinCommitTs());
+                    protocol.locked(keys, response);
                     // The deadline applies to progress, not to the whole commit, which may take long for a large
                     // transaction.
                     deadlineNs = client.router().deadlineNs();

@@ -13,6 +13,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.RetryBackoff;
+import org.flotilladb.region.client.lock.DeferredCommit;
 import org.flotilladb.region.client.lock.LockResolver;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
@@ -85,7 +86,9 @@ public final class TransactionCommitter {
     }
 
     public CompletableFuture<Void> run() {
+        DeferredCommit deferred = resolver.deferred();
         if (whole == null) {
+            deferred.send();
             return twoPhases();
         }
         return client.group(whole, mutation -> mutation.getKey().toByteArray(), prewriter.deadlineNs())
@@ -95,16 +98,22 @@ public final class TransactionCommitter {
                         return fail(ClientException.of(failure));
                     }
                     Route route = groups.keySet().iterator().next();
-                    if (groups.size() == 1 && validator.within(route)) {
-                        return onePhase(
-                                route, new RetryBackoff(client.environment().random()));
+                    if (groups.size() > 1 || !validator.within(route)) {
+                        return deferred.sendWith(this::severalRegions);
                     }
-                    // An attempt in one phase that is still on its way could write locks of the other kind.
-                    return !maybeExecuted && AsyncCommit.isPossible(client, transaction, whole)
-                            ? new AsyncCommit(client, resolver, counters, batcher, prewriter).run()
-                            : twoPhases();
+                    RetryBackoff backoff = new RetryBackoff(client.environment().random());
+                    return deferred.isEmpty()
+                            ? onePhase(route, backoff)
+                            : deferred.sendWith(() -> onePhase(route, backoff));
                 })
                 .thenCompose(next -> next);
+    }
+
+    private CompletableFuture<Void> severalRegions() {
+        // An attempt in one phase that is still on its way could write locks of the other kind.
+        return !maybeExecuted && AsyncCommit.isPossible(client, transaction, whole)
+                ? new AsyncCommit(client, resolver, counters, batcher, prewriter).run()
+                : twoPhases();
     }
 
     // ---- one phase -------------------------------------------------------------------------------------------------

@@ -42,6 +42,7 @@ public final class LockResolver {
     public static final long[] NO_STARTS = new long[0];
 
     private final RegionClient client;
+    private final DeferredCommit deferred;
 
     /** Commit timestamps of ended transactions by start timestamp; 0 for a rollback. Guarded by itself. */
     private final Map<Long, Long> ended = new LinkedHashMap<>() {
@@ -55,6 +56,12 @@ public final class LockResolver {
 
     public LockResolver(RegionClient client) {
         this.client = client;
+        this.deferred = new DeferredCommit(client.environment());
+    }
+
+    /** The locks of this client that a later request removes. */
+    public DeferredCommit deferred() {
+        return deferred;
     }
 
     /**
@@ -83,6 +90,9 @@ public final class LockResolver {
         }
         if (readTs > 0 && client.environment().failPoints().hit("locks-unseen")) {
             return CompletableFuture.completedFuture(Verdict.BYPASS);
+        }
+        if (deferred.sendIfOwner(lock.getStartTs())) {
+            return CompletableFuture.completedFuture(Verdict.GONE);
         }
         Long commitTs = knownEnd(lock.getStartTs());
         if (commitTs != null) {

@@ -283,6 +283,7 @@ final class PrewriteCommand {
             MvccCommands.prewrite(
                     write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, writes);
         }
+        answer.setHasWaiters(!peer.waitQueue.isEmpty());
         // After a merge, a repeated request can have keys that were locked before.
         propose(writes, keys, answer.setMinCommitTs(Math.max(minCommitTs, answer.getMinCommitTs())));
     }
