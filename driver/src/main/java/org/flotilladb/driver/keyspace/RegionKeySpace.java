@@ -181,6 +181,7 @@ public final class RegionKeySpace implements KeySpace {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
+            client.sendDeferredCommit();
             onClose.run();
         }
     }
