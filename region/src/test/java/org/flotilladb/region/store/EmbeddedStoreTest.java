@@ -123,7 +123,7 @@ class EmbeddedStoreTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
-    void transactionOverSeveralRegionsCommitsInTwoPhases(String kind) {
+    void transactionOverSeveralRegionsCommitsByItsPrewrites(String kind) {
         try (EmbeddedStore db = EmbeddedStore.open(kind, directory)) {
             Transaction load = db.client.begin(false);
             for (int i = 0; i < 30; i++) {
@@ -138,7 +138,7 @@ class EmbeddedStoreTest {
             over.put(bytes("k15"), bytes("y"));
             over.delete(bytes("k25"));
             over.commit().join();
-            assertEquals(1, db.client.twoPhaseCommits());
+            assertEquals(1, db.client.asyncCommits());
             Transaction reader = db.client.begin(false);
             List<String> rows = scan(reader, "k00", "k99", false);
             assertEquals(29, rows.size());

@@ -42,7 +42,7 @@ class SchemaFenceTest {
                 other.commit().join();
                 planned(db, "t/", row).commit().join();
             }
-            assertEquals(0, db.client.twoPhaseCommits());
+            assertEquals(0, db.client.twoPhaseCommits() + db.client.asyncCommits());
         }
     }
 

@@ -55,6 +55,8 @@ public enum ClientScenario {
     COMMITS_IN_VAIN("HEARTBEAT", "ANNOUNCE") {
         @Override
         void live(Connection first, Connection second, ScenarioRows rows) throws SQLException {
+            // Only a commit in two phases waits for these requests.
+            first.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
             rows.write(first);
         }
 

@@ -23,6 +23,8 @@ public final class ClientScenarioProcess {
             System.out.println("ready");
             System.in.read();
             ClientScenario.valueOf(args[1]).live(first, second, new ScenarioRows(Integer.parseInt(args[2])));
+            // The last requests of an async commit follow its response, and the test may kill the process at them.
+            System.in.read();
         }
     }
 

@@ -16,17 +16,24 @@ class CommitStepsTest {
     private final VirtualStore cluster = new VirtualStore();
 
     /** Counts the rounds of the event loop that wrote the log. Entries of the same round cost the caller one wait. */
-    @ParameterizedTest(name = "{0} and {1}")
+    @ParameterizedTest(name = "{0} and {1}, async commit {2}")
     @CsvSource({
         // One entry in total.
-        "a, b, 1, 1, 1",
+        "a, b, true, 1, 1, 1",
+        // One entry with locks in each Region, in parallel. The commits in both Regions follow the response.
+        "a, z, true, 1, 2, 4",
         // One entry with locks in each Region, in parallel, then the commit of the primary. The commit in the other
         // Region follows the response.
-        "a, z, 2, 3, 4"
+        "a, z, false, 2, 3, 4"
     })
     void commitWaitsForOneLogWritePerPhase(
-            String first, String second, int writesInARow, int entriesBeforeResponse, int entries) {
-        TransactionClient client = cluster.client();
+            String first,
+            String second,
+            boolean asyncCommit,
+            int writesInARow,
+            int entriesBeforeResponse,
+            int entries) {
+        TransactionClient client = asyncCommit ? cluster.client() : cluster.twoPhaseClient(request -> false);
         // Loads both routes, and ends the hibernation of both Regions.
         cluster.done(client.begin(false).getAll(List.of(VirtualStore.bytes("a"), VirtualStore.bytes("z"))));
         Transaction transaction = client.begin(false);

@@ -56,8 +56,32 @@ class OrphanedLockScannerTest {
         assertEquals(List.of("z COMMITTED of a"), orphanedLocks());
     }
 
+    @Test
+    void scanReportsAsyncCommitWithAllLocksAsCommitted() {
+        commit(cluster.client(RegionRequest::hasCommit), "a", "z");
+        cluster.run(MIN_AGE_MS);
+        assertEquals(List.of("a COMMITTED of a", "z COMMITTED of a"), orphanedLocks());
+        assertEquals(List.of("a", "z"), cluster.lockedKeys(), "the scan must not resolve locks");
+    }
+
+    @Test
+    void scanReportsAsyncCommitWithMissingLockAsUndecided() {
+        commit(
+                cluster.client(request ->
+                        request.hasPrewrite() && request.getPrewrite().getSecondariesCount() == 0),
+                "a",
+                "z");
+        cluster.run(MIN_AGE_MS);
+        assertEquals(List.of("a SILENT of a"), orphanedLocks());
+        assertEquals(List.of("a SILENT of a"), orphanedLocks(), "the scan must not write a rollback record");
+    }
+
     private void commitAndFail(Predicate<RegionRequest> last, String... keys) {
-        Transaction transaction = cluster.client(last).begin(false);
+        commit(cluster.twoPhaseClient(last), keys);
+    }
+
+    private void commit(TransactionClient failing, String... keys) {
+        Transaction transaction = failing.begin(false);
         cluster.done(transaction.readTs());
         for (String key : keys) {
             transaction.put(VirtualStore.bytes(key), VirtualStore.bytes("1"));

@@ -20,7 +20,8 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Kills a client before and after each kind of message. Its transaction must be committed completely or not at all, and
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 class DyingClientTest {
     private static final long MS = 1_000_000L;
     private static final long LIMIT_MS = 60_000;
+    private static final int MAX_ATTEMPTS = 20;
     /**
      * After a lock has expired, the other client may have to wait for its next attempt and for some status requests.
      */
@@ -74,6 +76,7 @@ class DyingClientTest {
     /** Locks of clients that are alive. */
     private int othersLocks;
 
+    private boolean asyncCommit;
     private int lives;
     private int outlived;
     private int committed;
@@ -97,7 +100,7 @@ class DyingClientTest {
             Transaction t = client.begin(IsolationLevel.SNAPSHOT);
             return t.get(keys.get(0)).thenCompose(row -> putAll(t, keys, value));
         }));
-        lives.add(new Life("commits in two phases", false, false, (client, keys, value) -> {
+        lives.add(new Life("commits in two Regions", false, false, (client, keys, value) -> {
             Transaction t = client.begin(IsolationLevel.SNAPSHOT);
             return t.getAll(keys).thenCompose(rows -> putAll(t, keys, value));
         }));
@@ -200,8 +203,10 @@ class DyingClientTest {
         return t.commit();
     }
 
-    @Test
-    void otherClientContinuesAfterDeathBetweenAnyTwoMessages() {
+    @ParameterizedTest(name = "async commit {0}")
+    @ValueSource(booleans = {true, false})
+    void otherClientContinuesAfterDeathBetweenAnyTwoMessages(boolean async) {
+        asyncCommit = async;
         world.form();
         other = world.clients().get(1).client();
         for (Life life : lives()) {
@@ -212,7 +217,14 @@ class DyingClientTest {
                     messages = client.sent().size();
                 }
             }
-            assertTrue(live(life, messages, true).dead(), "one life is not like the other: " + life.name);
+            // The resolution of the primary of an async commit races with the reads, which changes the number of
+            // messages.
+            int attempts = life.left && asyncCommit ? MAX_ATTEMPTS : 1;
+            boolean died = false;
+            for (int attempt = 0; attempt < attempts && !died; attempt++) {
+                died = live(life, messages, true).dead();
+            }
+            assertTrue(died, "one life is not like the other: " + life.name);
         }
         Set<String> expected = new TreeSet<>();
         for (RegionRequest.CommandCase kind : RegionRequest.CommandCase.values()) {
@@ -248,7 +260,7 @@ class DyingClientTest {
         if (life.left) {
             leaveLocks(keys);
         }
-        MortalClient client = new MortalClient(world, "mortal" + lives);
+        MortalClient client = new MortalClient(world, "mortal" + lives, asyncCommit);
         client = after ? client.dyingAfter(message) : client.dyingBefore(message);
         byte[] value = WorkloadKeys.bytes("life " + lives);
         CompletableFuture<Object> ended = new CompletableFuture<>();
@@ -274,10 +286,10 @@ class DyingClientTest {
         client.run(() -> deed.run(client.client(), keys, value).whenComplete((done, failure) -> ended.complete(keys)));
     }
 
-    /** Creates expired locks of a client that died before its commit. */
+    /** Creates expired locks of a client that died before its first commit request. */
     private void leaveLocks(List<byte[]> keys) {
-        MortalClient dead =
-                new MortalClient(world, "dead before " + lives).dyingBefore(RegionRequest.CommandCase.COMMIT);
+        MortalClient dead = new MortalClient(world, "dead before " + lives, asyncCommit)
+                .dyingBefore(RegionRequest.CommandCase.COMMIT);
         run(
                 dead,
                 (client, rows, value) -> putAll(client.begin(IsolationLevel.SNAPSHOT), rows, value),

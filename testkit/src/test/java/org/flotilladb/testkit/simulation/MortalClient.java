@@ -31,13 +31,17 @@ final class MortalClient implements MessageTransport {
     private long firstLockEndsMs = Long.MAX_VALUE;
     private boolean prewrites;
 
-    MortalClient(SimWorld world, String name) {
+    MortalClient(SimWorld world, String name, boolean asyncCommit) {
         SeededRandom random = new SeededRandom(name.hashCode());
         node = world.newProcess(name, random.fork("process"));
         network = world.network().transport(name, node);
         client = new TransactionClient(
                 new ClientSettings(
-                        world.addresses(), world.operationTimeoutMs(), world.requestTimeoutMs(), world.lockTtlMs()),
+                                world.addresses(),
+                                world.operationTimeoutMs(),
+                                world.requestTimeoutMs(),
+                                world.lockTtlMs())
+                        .withAsyncCommit(asyncCommit),
                 new ClientEnvironment(node, node, random.fork("client"), this, null, FailPoints.OFF));
     }
 

@@ -99,6 +99,7 @@ class SimulationTest {
         System.out.println("Simulated from seed " + first + ": " + totals);
         assertTrue(
                 totals.faults.getOrDefault("Region split automatically", 0L) > 0, "no Region was split automatically");
+        assertTrue(totals.asyncCommits > 0 && totals.twoPhaseCommits > 0, "a commit protocol was not used");
     }
 
     /**
@@ -158,12 +159,16 @@ class SimulationTest {
         private long run;
         private long counted;
         private long commits;
+        private long asyncCommits;
+        private long twoPhaseCommits;
         private long elections;
 
         synchronized void add(SimulationReport report) {
             run++;
             counted += report.counts() ? 1 : 0;
             commits += report.commits();
+            asyncCommits += report.asyncCommits();
+            twoPhaseCommits += report.twoPhaseCommits();
             elections += report.elections();
             report.faults().forEach((kind, count) -> faults.merge(kind, count, Long::sum));
         }

@@ -40,6 +40,7 @@ public final class ClusterInvariants {
     private final TreeMap<Position, Integer> leaders = new TreeMap<>();
     private final ReplicaModel model = new ReplicaModel();
     private final TreeMap<Long, TreeMap<Position, Integer>> durableCommits = new TreeMap<>();
+    private final DurableAsyncLocks<Position> durableLocks = new DurableAsyncLocks<>();
     private final TreeSet<Long> ledBefore = new TreeSet<>();
     private long elections;
     private long replicasCompared;
@@ -162,6 +163,8 @@ public final class ClusterInvariants {
                 durableCommits
                         .computeIfAbsent(startTs, ts -> new TreeMap<>())
                         .merge(position, 1 << node, (a, b) -> a | b);
+            } else if (write.getFamily() == Family.FAMILY_LOCK && !write.getDelete()) {
+                durableLocks.synced(write, position, node);
             }
         }
     }
@@ -175,6 +178,7 @@ public final class ClusterInvariants {
         for (int nodes : durableCommits.getOrDefault(startTs, new TreeMap<>()).values()) {
             best = Math.max(best, Integer.bitCount(nodes));
         }
+        best = Math.max(best, durableLocks.disksOfWeakestLock(startTs));
         return best >= Math.min(MAJORITY, members)
                 ? null
                 : "the commit of the transaction with start " + startTs + " was acknowledged when " + best
