@@ -235,6 +235,18 @@ class AsyncCommitLocksTest {
                         0, Mutation.newBuilder().setKind(MutationKind.LOCK).setKey(key("a"))));
     }
 
+    @Test
+    void readThatDoesNotRaiseMaxTsIsDetected() {
+        cluster.clientBug = "async-missing-not-pushed";
+        assertThrows(AssertionError.class, () -> readIgnoresLockWhileAnotherIsMissingAndTheCommitIsAboveIt("a"));
+    }
+
+    @Test
+    void rollbackOfExpiredLocksIsDetected() {
+        cluster.clientBug = "async-expired-is-rollback";
+        assertThrows(AssertionError.class, this::expiredLocksAreCommittedIfNoneIsMissing);
+    }
+
     private void assertRefused(PrewriteRequest.Builder request) {
         PrewriteResponse response = cluster.send("a", RegionRequest.newBuilder().setPrewrite(request))
                 .getPrewrite();

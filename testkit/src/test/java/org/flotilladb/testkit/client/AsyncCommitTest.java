@@ -140,6 +140,12 @@ class AsyncCommitTest {
     }
 
     @Test
+    void rollbackAfterUnknownOutcomeIsDetected() {
+        cluster.clientBug = "async-unknown-rolled-back";
+        assertThrows(AssertionError.class, this::clientLeavesTheLocksIfTheOutcomeIsUnknown);
+    }
+
+    @Test
     void embeddedCommitsNeedOneLogWriteEach() {
         useEmbeddedClient();
         long rounds = cluster.store.counters().rounds();

@@ -50,6 +50,8 @@ final class VirtualStore {
     Predicate<RegionRequest> losesRequest = request -> false;
     /** Requests that the Store executes, and whose clients see a lost connection. */
     Predicate<RegionRequest> losesResponse = request -> false;
+    /** The seeded bug of all clients, or an empty string. */
+    String clientBug = "";
     /** All requests of clients to Regions, in the order of sending. */
     final List<RegionRequest> requests = new ArrayList<>();
 
@@ -106,7 +108,13 @@ final class VirtualStore {
         SimNode node = new SimNode(time, "client" + ++clients, 0, 1, 0);
         return new TransactionClient(
                 ClientSettings.of(List.of(ADDRESS)).withAsyncCommit(asyncCommit),
-                new ClientEnvironment(node, node, new SeededRandom(99), new FailingTransport(node, last), local));
+                new ClientEnvironment(
+                        node,
+                        node,
+                        new SeededRandom(99),
+                        new FailingTransport(node, last),
+                        local,
+                        name -> name.equals(clientBug)));
     }
 
     /** Sends a request to the Region of a key, without the rules of a client. */

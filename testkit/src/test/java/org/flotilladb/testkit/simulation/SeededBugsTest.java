@@ -86,9 +86,6 @@ class SeededBugsTest {
                 arguments("async-commit-ts-of-one-region", DRAWN),
                 arguments("async-secondaries-unchecked", DRAWN),
                 arguments("async-missing-is-rollback", DRAWN),
-                arguments("async-missing-not-pushed", DRAWN),
-                arguments("async-expired-is-rollback", DRAWN),
-                arguments("async-unknown-rolled-back", DRAWN),
                 arguments("timestamp-request-joined", DRAWN),
                 arguments(
                         "timestamp-bound-forgotten",
