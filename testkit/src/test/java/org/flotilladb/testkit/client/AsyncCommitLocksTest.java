@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class AsyncCommitLocksTest {
     private static final long TTL_MS = 5000;
-    /** Longer than the retention of old versions. */
+    /** Longer than the retention of MVCC garbage collection. */
     private static final long UNTIL_SAFE_POINT_MS = 15 * 60_000;
 
     private final VirtualStore cluster = new VirtualStore();
