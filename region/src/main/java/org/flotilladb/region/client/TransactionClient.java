@@ -121,6 +121,11 @@ public final class TransactionClient {
         return commits;
     }
 
+    /** Removes the locks that the last commit may still have. Called before the database closes. */
+    public void sendDeferredCommit() {
+        resolver.deferred().send();
+    }
+
     /** The number of requests that were sent again because a Region had split, moved or lost its leader. */
     public long retries() {
         return regionClient.router().retries();
@@ -129,6 +134,11 @@ public final class TransactionClient {
     /** The number of transactions that committed in one phase, with one log entry. */
     public long onePhaseCommits() {
         return commits.onePhase();
+    }
+
+    /** The number of transactions over several Regions that were committed by their prewrites. */
+    public long asyncCommits() {
+        return commits.async();
     }
 
     /** The number of transactions that committed in two phases. */

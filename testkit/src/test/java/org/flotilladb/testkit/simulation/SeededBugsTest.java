@@ -81,6 +81,11 @@ class SeededBugsTest {
                 arguments("missing-primary-is-rollback", DRAWN),
                 arguments("unknown-as-failed", DRAWN),
                 arguments("secondaries-before-primary", DRAWN),
+                arguments("async-max-ts-unseen", DRAWN),
+                arguments("async-latches-invisible", DRAWN),
+                arguments("async-commit-ts-of-one-region", DRAWN),
+                arguments("async-secondaries-unchecked", DRAWN),
+                arguments("async-missing-is-rollback", DRAWN),
                 arguments("timestamp-request-joined", DRAWN),
                 arguments(
                         "timestamp-bound-forgotten",
