@@ -178,7 +178,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         health.connect(regions, messages);
         requests = new RequestDispatcher(
                 loop,
-                settings.maxQueued(),
+                settings,
                 clock,
                 regions,
                 reader,
