@@ -87,7 +87,7 @@ public final class Transaction {
     }
 
     /** Adds the part of {@code [start, end)} that a page covers to the read set. */
-    private Page addToReadSet(byte[] start, byte[] end, boolean reverse, Page page) {
+    Page addToReadSet(byte[] start, byte[] end, boolean reverse, Page page) {
         if (readSet != null && page.resumeKey() == null) {
             readSet.add(start, end);
         } else if (readSet != null && reverse) {

@@ -23,6 +23,7 @@ import org.flotilladb.region.store.command.TimestampRequests;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounters;
+import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.PendingCommand;
@@ -60,7 +61,7 @@ final class RequestDispatcher {
      */
     RequestDispatcher(
             EventLoop loop,
-            int maxQueued,
+            StoreSettings settings,
             Clock clock,
             ReplicaRegistry regions,
             LocalReader reader,
@@ -71,12 +72,12 @@ final class RequestDispatcher {
             StoreCounters counters,
             Supplier<String> whyStopped) {
         this.loop = loop;
-        this.maxQueued = maxQueued;
+        this.maxQueued = settings.maxQueued();
         this.clock = clock;
         this.regions = regions;
         this.reader = reader;
         this.newest = newest;
-        this.reads = new TimestampRequests(reader);
+        this.reads = new TimestampRequests(reader, settings.rowPrograms());
         this.touch = touch;
         this.placement = placement;
         this.limit = limit;

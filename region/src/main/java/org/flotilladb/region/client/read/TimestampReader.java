@@ -214,6 +214,25 @@ public final class TimestampReader {
 
     /** A page of committed rows, without locks. */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
+        RegionRequest request = RegionRequest.newBuilder()
+                .setScan(scanRequest(start, end, reverse, limit, maxBytes, ts))
+                .build();
+        return scan(request, start, end, begin(ts)).thenApply(PushdownPage::page);
+    }
+
+    /**
+     * Like an ascending {@link #scan}, with further work for the Store.
+     *
+     * @param request has a program or references
+     */
+    public CompletableFuture<PushdownPage> scanWith(
+            RegionRequest.Builder request, byte[] start, byte[] end, int limit, int maxBytes, long ts) {
+        request.setScan(scanRequest(start, end, false, limit, maxBytes, ts));
+        return scan(request.build(), start, end, begin(ts));
+    }
+
+    private static ScanRequest scanRequest(
+            byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         ScanRequest.Builder scan = ScanRequest.newBuilder()
                 .setStart(ProtoBytes.wrap(start))
                 .setReverse(reverse)
@@ -223,12 +242,13 @@ public final class TimestampReader {
         if (end != null) {
             scan.setEnd(ProtoBytes.wrap(end));
         }
-        return scan(scan.build(), start, end, begin(ts));
+        return scan.build();
     }
 
-    private CompletableFuture<Page> scan(ScanRequest scan, byte[] start, byte[] end, Attempt attempt) {
-        return route(start, end, scan.getReverse(), attempt.deadlineNs).thenCompose(route -> {
-            RegionRequest.Builder request = request(attempt).setScan(scan);
+    private CompletableFuture<PushdownPage> scan(RegionRequest scan, byte[] start, byte[] end, Attempt attempt) {
+        boolean reverse = scan.getScan().getReverse();
+        return route(start, end, reverse, attempt.deadlineNs).thenCompose(route -> {
+            RegionRequest.Builder request = request(attempt).mergeFrom(scan);
             return client.router().call(route, request, attempt.deadlineNs).thenCompose(result -> {
                 if (result.failure() != null) {
                     return CompletableFuture.failedFuture(result.failure());
@@ -241,7 +261,13 @@ public final class TimestampReader {
                 if (response.hasLocked() && response.getRowsCount() == 0) {
                     return awaitLock(response.getLocked(), attempt).thenCompose(next -> scan(scan, start, end, next));
                 }
-                return CompletableFuture.completedFuture(page(response, route, start, end, scan.getReverse()));
+                byte[] programResult = result.response().hasProgramResult()
+                        ? result.response().getProgramResult().toByteArray()
+                        : null;
+                return CompletableFuture.completedFuture(new PushdownPage(
+                        page(response, route, start, end, reverse),
+                        programResult,
+                        pairs(result.response().getReferencedRowsList())));
             });
         });
     }
@@ -266,11 +292,16 @@ public final class TimestampReader {
         });
     }
 
-    static Page page(ScanResponse response, Route route, byte[] start, byte[] end, boolean reverse) {
-        List<Pair> rows = new ArrayList<>(response.getRowsCount());
-        for (KeyValue row : response.getRowsList()) {
-            rows.add(new Pair(row.getKey().toByteArray(), row.getValue().toByteArray()));
+    private static List<Pair> pairs(List<KeyValue> rows) {
+        List<Pair> pairs = new ArrayList<>(rows.size());
+        for (KeyValue row : rows) {
+            pairs.add(new Pair(row.getKey().toByteArray(), row.getValue().toByteArray()));
         }
+        return pairs;
+    }
+
+    static Page page(ScanResponse response, Route route, byte[] start, byte[] end, boolean reverse) {
+        List<Pair> rows = pairs(response.getRowsList());
         if (response.getMore()) {
             return new Page(rows, response.getResumeKey().toByteArray(), null);
         }

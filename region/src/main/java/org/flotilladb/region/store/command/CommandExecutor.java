@@ -245,7 +245,7 @@ public final class CommandExecutor {
                     start,
                     end,
                     request.getReverse(),
-                    ScanPages.maxRows(request),
+                    ScanPages.maxRowsInLoop(command.request),
                     ScanPages.maxBytes(request),
                     request.getReadTs(),
                     bypass(command),

@@ -2,6 +2,7 @@ package org.flotilladb.region.store.command;
 
 import com.google.protobuf.UnsafeByteOperations;
 import org.flotilladb.proto.KeyValue;
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
 import org.flotilladb.region.runtime.KvReader.Pair;
@@ -11,11 +12,17 @@ import org.flotilladb.region.runtime.LocalReads.Page;
 final class ScanPages {
     static final int MAX_BYTES = 4 << 20;
     private static final int MAX_ROWS = 4096;
+    private static final int MAX_ROWS_FOR_PROGRAM = 512;
 
     private ScanPages() {}
 
     static int maxRows(ScanRequest request) {
         return atMost(request.getLimit(), MAX_ROWS);
+    }
+
+    /** The loop runs no programs. It returns a short page, after which the client's next request can avoid the loop. */
+    static int maxRowsInLoop(RegionRequest request) {
+        return atMost(request.getScan().getLimit(), request.hasRowProgram() ? MAX_ROWS_FOR_PROGRAM : MAX_ROWS);
     }
 
     static int maxBytes(ScanRequest request) {

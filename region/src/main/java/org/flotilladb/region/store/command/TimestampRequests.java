@@ -10,9 +10,11 @@ import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.replica.RegionPeer;
 
@@ -22,10 +24,15 @@ import org.flotilladb.region.store.replica.RegionPeer;
  * the loop. Safe for use by many threads.
  */
 public final class TimestampRequests {
-    private final LocalReader reader;
+    private static final int MAX_REFERENCED_BYTES = 1 << 20;
 
-    public TimestampRequests(LocalReader reader) {
+    private final LocalReader reader;
+    private final ProgramScans programScans;
+
+    /** @param programs null if scans return their rows also when they have a program */
+    public TimestampRequests(LocalReader reader, RowProgram.Loader programs) {
         this.reader = reader;
+        this.programScans = programs == null ? null : new ProgramScans(reader, programs);
     }
 
     /** Whether the request is a read that may need no loop. Only the loop can close a timestamp. */
@@ -114,6 +121,9 @@ public final class TimestampRequests {
         ScanRequest request = read.getScan();
         byte[] end = LocalReader.earlierEnd(
                 request.getEnd().toByteArray(), peer.region().getEnd().toByteArray());
+        if (read.hasRowProgram() && programScans != null) {
+            return programScans.tryAnswer(read, end, () -> isAddressed(peer, read.getContext()));
+        }
         Page page = reader.scan(
                 request.getStart().toByteArray(),
                 end,
@@ -122,8 +132,27 @@ public final class TimestampRequests {
                 ScanPages.maxBytes(request),
                 request.getReadTs());
         // The client continues at the end of the Region that it knows, so the range must not have changed.
-        return page == Page.NOT_SERVED || page.locked() != null || !isAddressed(peer, read.getContext())
-                ? null
-                : RegionResponse.newBuilder().setScan(ScanPages.response(page)).build();
+        if (page == Page.NOT_SERVED || page.locked() != null || !isAddressed(peer, read.getContext())) {
+            return null;
+        }
+        RegionResponse.Builder response = RegionResponse.newBuilder().setScan(ScanPages.response(page));
+        addReferenced(page, read.getReferences(), request.getReadTs(), response);
+        return response.build();
+    }
+
+    /** The rows may be in any Region that this Store leads. Each is checked like a read of its own. */
+    private void addReferenced(Page page, RowReferences references, long readTs, RegionResponse.Builder response) {
+        long bytesLeft = MAX_REFERENCED_BYTES;
+        for (int i = 0; i < Math.min(page.rows().size(), references.getMaxRows()) && bytesLeft > 0; i++) {
+            ByteString key = references
+                    .getKeyPrefix()
+                    .concat(UnsafeByteOperations.unsafeWrap(page.rows().get(i).value()));
+            byte[] value = reader.get(key.toByteArray(), readTs).value();
+            bytesLeft -= key.size() + (value == null ? 0L : value.length);
+            if (value != null && bytesLeft >= 0) {
+                response.addReferencedRows(
+                        KeyValue.newBuilder().setKey(key).setValue(UnsafeByteOperations.unsafeWrap(value)));
+            }
+        }
     }
 }

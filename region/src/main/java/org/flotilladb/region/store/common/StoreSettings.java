@@ -11,6 +11,7 @@ import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.WitnessLabel;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.runtime.Scheduler;
 
 /** The settings of a Store. Immutable; the {@code with} methods return a changed copy. */
@@ -39,6 +40,7 @@ public final class StoreSettings {
     private FailPoints failPoints = FailPoints.OFF;
     private Scheduler background;
     private CommitSettings commits = CommitSettings.IN_LOOP;
+    private RowProgram.Loader rowPrograms;
 
     private StoreSettings(int nodeId, List<String> nodeAddresses, GroupSettings groups, boolean callerRuns) {
         this.nodeId = nodeId;
@@ -70,6 +72,7 @@ public final class StoreSettings {
         copy.failPoints = failPoints;
         copy.background = background;
         copy.commits = commits;
+        copy.rowPrograms = rowPrograms;
         change.accept(copy);
         return copy;
     }
@@ -85,6 +88,16 @@ public final class StoreSettings {
     /** The scheduler for slow tasks. */
     public Scheduler background(Scheduler otherwise) {
         return background == null ? otherwise : background;
+    }
+
+    /** The same for a Store that runs the programs of scans. */
+    public StoreSettings withRowPrograms(RowProgram.Loader other) {
+        return with(copy -> copy.rowPrograms = other);
+    }
+
+    /** Null if the Store runs no programs, and returns the rows of all scans. */
+    public RowProgram.Loader rowPrograms() {
+        return rowPrograms;
     }
 
     /** The same, with a limit for the free space on the disk. */

@@ -65,7 +65,10 @@ final class DatabaseRights implements AccessRights {
         return switch (request.getCommandCase()) {
             case GET -> canRead(request.getGet().getKey());
             case BATCH_GET -> request.getBatchGet().getKeysList().stream().allMatch(this::canRead);
-            case SCAN -> canRead(request.getScan());
+            case SCAN ->
+                canRead(request.getScan())
+                        && (!request.hasReferences()
+                                || contains(request.getReferences().getKeyPrefix()));
             case READ_NEWEST -> canRead(request.getReadNewest());
             case PREWRITE -> permits(request.getPrewrite());
             case COMMIT -> containsAll(request.getCommit().getKeysList());

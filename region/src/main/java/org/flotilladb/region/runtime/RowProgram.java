@@ -1,0 +1,19 @@
+package org.flotilladb.region.runtime;
+
+/**
+ * Reduces the rows of one scan request to a result, such as a sum. The layer above defines the programs and their results; for a Store
+ * both are bytes. The time for a row and the size of the result must be bounded. Used by one thread.
+ */
+public interface RowProgram {
+    /** Takes the next visible row, in ascending key order. Returns false if the result is full and the request must end. */
+    boolean add(byte[] key, byte[] value);
+
+    byte[] result();
+
+    /** Creates a program from the bytes of a request. Thread-safe. */
+    @FunctionalInterface
+    interface Loader {
+        /** @throws IllegalArgumentException if the bytes are no valid program */
+        RowProgram load(byte[] program);
+    }
+}

@@ -1,0 +1,79 @@
+package org.flotilladb.region.store.command;
+
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.ScanRequest;
+import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads;
+import org.flotilladb.region.runtime.LocalReads.Page;
+import org.flotilladb.region.runtime.RowProgram;
+import org.flotilladb.region.store.common.RegionErrors;
+
+/**
+ * Serves scans with a {@link RowProgram} on the calling thread. The program receives the pages of ordinary local reads, so it sees only
+ * rows that have passed their checks. Safe for use by many threads.
+ */
+final class ProgramScans {
+    /** With {@link #MAX_PAGES}, limits a request to a few milliseconds. Other long reads wait for the same threads. */
+    private static final int PAGE_ROWS = 1024;
+
+    private static final int MAX_PAGES = 16;
+    private static final int PAGE_BYTES = 1 << 20;
+
+    private final LocalReads reader;
+    private final RowProgram.Loader programs;
+
+    ProgramScans(LocalReads reader, RowProgram.Loader programs) {
+        this.reader = reader;
+        this.programs = programs;
+    }
+
+    /**
+     * Returns null if the loop must execute the scan, for example because its first row is locked.
+     *
+     * @param end of the part of the range that is in the Region
+     * @param hasSameRange whether the Region still has the range that the client knows
+     */
+    RegionResponse tryAnswer(RegionRequest request, byte[] end, BooleanSupplier hasSameRange) {
+        RowProgram program;
+        try {
+            program = programs.load(request.getRowProgram().toByteArray());
+        } catch (IllegalArgumentException e) {
+            return RegionErrors.changeRefused("invalid row program in SCAN: " + e.getMessage());
+        }
+        byte[] start = request.getScan().getStart().toByteArray();
+        byte[] resumeKey = run(program, request.getScan(), start, end);
+        if (Arrays.equals(resumeKey, start) || !hasSameRange.getAsBoolean()) {
+            return null;
+        }
+        return RegionResponse.newBuilder()
+                .setScan(ScanPages.response(new Page(List.of(), resumeKey, null)))
+                .setProgramResult(UnsafeByteOperations.unsafeWrap(program.result()))
+                .build();
+    }
+
+    /** Returns the key from which the program has not seen the rows, or null at the end. */
+    private byte[] run(RowProgram program, ScanRequest scan, byte[] start, byte[] end) {
+        int rowsLeft = scan.getLimit() <= 0 ? Integer.MAX_VALUE : scan.getLimit();
+        byte[] from = start;
+        for (int pages = 0; pages < MAX_PAGES && rowsLeft > 0 && from != null; pages++) {
+            Page page = reader.scan(from, end, false, Math.min(rowsLeft, PAGE_ROWS), PAGE_BYTES, scan.getReadTs());
+            if (page == Page.NOT_SERVED || page.locked() != null) {
+                break;
+            }
+            List<Pair> rows = page.rows();
+            for (int i = 0; i < rows.size(); i++) {
+                if (!program.add(rows.get(i).key(), rows.get(i).value())) {
+                    return i + 1 < rows.size() ? rows.get(i + 1).key() : page.resumeKey();
+                }
+            }
+            rowsLeft -= rows.size();
+            from = page.resumeKey();
+        }
+        return from;
+    }
+}
