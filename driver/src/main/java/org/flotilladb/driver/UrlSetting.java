@@ -147,6 +147,11 @@ enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "Read rows while the application reads the result, instead of all rows before"),
+    PUSHDOWN(
+            Scope.SESSION,
+            Type.FLAG,
+            "TRUE",
+            "Evaluate filters, projections and aggregates where the rows are stored. The results are the same"),
     STALENESS(
             Scope.SESSION,
             Type.TEXT,

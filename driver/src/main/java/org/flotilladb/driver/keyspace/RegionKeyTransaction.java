@@ -6,9 +6,11 @@ import java.util.List;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.region.client.LockedRow;
+import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 
@@ -137,6 +139,24 @@ final class RegionKeyTransaction implements KeyTransaction {
     @Override
     public KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark) {
         return new MergedCursor(transaction, readTimestamp(), start, end, reverse, limitHint, mark);
+    }
+
+    @Override
+    public boolean canEvaluate(byte[] start, byte[] end) {
+        return PushdownReads.arePossible(transaction, start, end);
+    }
+
+    @Override
+    public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, boolean readsAll) {
+        return new ProgramCursor(new PushdownReads(transaction, readTimestamp()), program, start, end, readsAll);
+    }
+
+    @Override
+    public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix) {
+        return canEvaluate(start, end)
+                ? new IndexRowsCursor(
+                        transaction, new PushdownReads(transaction, readTimestamp()), start, end, keyPrefix)
+                : scan(start, end, false, 0);
     }
 
     @Override

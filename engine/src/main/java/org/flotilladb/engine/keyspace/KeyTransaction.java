@@ -98,6 +98,29 @@ public interface KeyTransaction {
      */
     KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark);
 
+    /** Whether {@link #evaluate} is possible for {@code [start, end)} in this statement. */
+    default boolean canEvaluate(byte[] start, byte[] end) {
+        return false;
+    }
+
+    /**
+     * Like an ascending {@link #scan}, but the nodes that store the rows pass them to a {@link RowEvaluator} and return its results.
+     * Requires {@link #canEvaluate}.
+     *
+     * @param readsAll whether the caller will read to the end
+     */
+    default ResultCursor evaluate(byte[] start, byte[] end, byte[] program, boolean readsAll) {
+        throw new UnsupportedOperationException("this key space runs no programs");
+    }
+
+    /**
+     * An ascending {@link #scan} of keys whose values, appended to a prefix, are other keys. The result is a {@link ReferenceCursor} if
+     * the nodes may return the values of those keys with the scan.
+     */
+    default KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix) {
+        return scan(start, end, false, 0);
+    }
+
     /** Buffers a write, regardless of the present value. */
     void put(byte[] key, byte[] value);
 

@@ -181,6 +181,7 @@ public final class ServerNode implements AutoCloseable {
                     StoreSettings.of(nodeId, peers, GroupSettings.DEFAULT, true)
                             .withCommits(CommitSettings.syncedBy(syncs))
                             .withBackground(background)
+                            .withRowPrograms(SqlRowProgram::load)
                             .withFoundingByAll()
                             .withSplits(options.splits())
                             .withLabels(options.labels())
@@ -518,7 +519,9 @@ public final class ServerNode implements AutoCloseable {
     }
 
     private static boolean isLongRead(RegionRequest request) {
-        return request.getScan().getLimit() > SHORT_READ_ROWS
+        // The limit is unsigned, and 0 means that there is none.
+        int limit = request.getScan().getLimit();
+        return (request.hasScan() && (limit <= 0 || limit > SHORT_READ_ROWS))
                 || request.getBatchGet().getKeysCount() > SHORT_READ_ROWS;
     }
 

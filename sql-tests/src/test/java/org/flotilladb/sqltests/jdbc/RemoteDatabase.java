@@ -36,6 +36,11 @@ final class RemoteDatabase implements AutoCloseable {
         return DriverManager.getConnection(url);
     }
 
+    /** @param settings of the URL, each after a semicolon */
+    Connection connect(String settings) throws SQLException {
+        return DriverManager.getConnection(url + settings);
+    }
+
     /** Runs statements on both databases. They must succeed with equal results. */
     void assertSame(String... statements) throws SQLException {
         for (String sql : statements) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.util.Collections;
@@ -119,6 +120,17 @@ class RemoteRequestsTest {
                 "SELECT COUNT(*), SUM(n) FROM t",
                 "SELECT id FROM t WHERE n = 3000 LIMIT 1",
                 "SELECT id FROM t ORDER BY id DESC");
+    }
+
+    @Test
+    void queryWithInListThatRunsAgainReturnsEachRowOnce() throws SQLException {
+        database.assertSame("UPDATE t SET n = MOD(id, 4)", "CREATE INDEX ON t (n)");
+        // The first attempt reads the newest index entries, and ends when it needs their rows.
+        try (PreparedStatement select = database.flotilla.prepareStatement("SELECT COUNT(u) FROM t WHERE n IN (1, 2)");
+                ResultSet result = select.executeQuery()) {
+            result.next();
+            assertEquals(100, result.getInt(1));
+        }
     }
 
     /** An optimistic statement gives up after many conflicts. */

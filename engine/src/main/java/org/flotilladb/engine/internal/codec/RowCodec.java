@@ -100,7 +100,8 @@ public final class RowCodec {
         return bytes;
     }
 
-    private static void write(RowWriter out, Value value) {
+    /** Writes one value that is no reference to a LOB. */
+    public static void write(RowWriter out, Value value) {
         int type = value.getValueType();
         if (isText(type)) {
             writeText(out, type, value.getString());
@@ -293,7 +294,7 @@ public final class RowCodec {
     }
 
     /** Reads one value. */
-    static Value read(RowReader in, TypeInfo type, CastDataProvider provider, LobStorage lobs) {
+    public static Value read(RowReader in, TypeInfo type, CastDataProvider provider, LobStorage lobs) {
         int valueType = in.next();
         switch (valueType) {
             case Value.NULL:

@@ -19,7 +19,7 @@ public final class RowReader {
         return at;
     }
 
-    void moveTo(int position) {
+    public void moveTo(int position) {
         at = position;
     }
 
@@ -49,7 +49,12 @@ public final class RowReader {
         return bytes[0] & 0xff;
     }
 
-    int next() {
+    /** The next byte, without moving. */
+    public int peek() {
+        return bytes[at] & 0xff;
+    }
+
+    public int next() {
         return bytes[at++] & 0xff;
     }
 
@@ -57,7 +62,7 @@ public final class RowReader {
         at += count;
     }
 
-    long number() {
+    public long number() {
         byte first = bytes[at++];
         if (first >= 0) {
             return first;
@@ -80,7 +85,7 @@ public final class RowReader {
     }
 
     /** Reads the number of elements that follow. Each has at least one byte, so a larger number is invalid. */
-    int count() {
+    public int count() {
         long count = number();
         if (count < 0 || count > bytes.length - at) {
             throw new IndexOutOfBoundsException("the row ends within a value of length " + count);
@@ -88,14 +93,14 @@ public final class RowReader {
         return (int) count;
     }
 
-    byte[] block() {
+    public byte[] block() {
         int length = count();
         at += length;
         return Arrays.copyOfRange(bytes, at - length, at);
     }
 
     void skipBlock() {
-        int length = (int) number();
+        int length = count();
         at += length;
     }
 

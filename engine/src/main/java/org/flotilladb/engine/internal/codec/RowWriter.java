@@ -2,9 +2,10 @@ package org.flotilladb.engine.internal.codec;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 
 /** Encodes one row. Not thread-safe. */
-final class RowWriter {
+public final class RowWriter {
     private static final int FIRST_BYTES = 64;
     private static final int UNIT_BYTES = 2;
 
@@ -17,13 +18,13 @@ final class RowWriter {
         }
     }
 
-    void write(int b) {
+    public void write(int b) {
         reserve(1);
         bytes[size++] = (byte) b;
     }
 
     /** Writes a non-negative number with seven bits in each byte. */
-    void number(long value) {
+    public void number(long value) {
         reserve(10);
         long rest = value;
         while ((rest & ~0x7fL) != 0) {
@@ -37,11 +38,17 @@ final class RowWriter {
         number(value << 1 ^ value >> 63);
     }
 
-    void block(byte[] block) {
+    public void block(byte[] block) {
         number(block.length);
-        reserve(block.length);
-        System.arraycopy(block, 0, bytes, size, block.length);
-        size += block.length;
+        append(block, 0, block.length);
+    }
+
+    /** Appends bytes that are encoded already. */
+    public void append(byte[] source, int start, int length) {
+        Objects.checkFromIndexSize(start, length, source.length);
+        reserve(length);
+        System.arraycopy(source, start, bytes, size, length);
+        size += length;
     }
 
     void fixed(long value) {
@@ -81,7 +88,7 @@ final class RowWriter {
         return false;
     }
 
-    byte[] toBytes() {
+    public byte[] toBytes() {
         return Arrays.copyOf(bytes, size);
     }
 }

@@ -13,6 +13,7 @@ import org.h2.table.Table;
 public final class ReadExplanations {
     private static final String EXPLAIN = "EXPLAIN";
     private static final ThreadLocal<Map<Table, String>> EXPLAINED = new ThreadLocal<>();
+    private static final ThreadLocal<Map<Table, String>> PUSHED_DOWN = new ThreadLocal<>();
 
     private ReadExplanations() {}
 
@@ -25,10 +26,12 @@ public final class ReadExplanations {
     /** Called before this thread runs an EXPLAIN ANALYZE. */
     public static void begin() {
         EXPLAINED.set(new IdentityHashMap<>());
+        PUSHED_DOWN.set(new IdentityHashMap<>());
     }
 
     public static void end() {
         EXPLAINED.remove();
+        PUSHED_DOWN.remove();
     }
 
     /** Called when the statement reads a table. */
@@ -42,10 +45,21 @@ public final class ReadExplanations {
         }
     }
 
+    /** Called when a scan of a table runs a program. */
+    public static void notePushdown(Table table, String how) {
+        Map<Table, String> notes = PUSHED_DOWN.get();
+        if (notes != null) {
+            notes.put(table, how);
+        }
+    }
+
     /** Adds to the plan of an index how its table was read, if that is known. */
     public static String explain(Table table, String plan) {
-        Map<Table, String> reads = EXPLAINED.get();
-        String read = reads == null ? null : reads.get(table);
-        return read == null ? plan : plan + " (" + read + ")";
+        return plan + noteOf(table, EXPLAINED.get()) + noteOf(table, PUSHED_DOWN.get());
+    }
+
+    private static String noteOf(Table table, Map<Table, String> notes) {
+        String note = notes == null ? null : notes.get(table);
+        return note == null ? "" : " (" + note + ")";
     }
 }

@@ -28,6 +28,7 @@ import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
+import org.h2.util.Utils;
 
 /**
  * The session of a user. It runs each statement on the newest mirror of the catalog, and runs it again after a conflict
@@ -36,6 +37,8 @@ import org.h2.message.DbException;
 public final class FlotillaSession implements SqlSession {
     private static final int MAX_ATTEMPTS = 64;
     private static final int MAX_STALE_ATTEMPTS = 20;
+
+    private static final String PUSHDOWN_SETTING = "PUSHDOWN";
 
     private final FlotillaDatabase database;
     private final String user;
@@ -60,7 +63,8 @@ public final class FlotillaSession implements SqlSession {
         if (age != null) {
             staleness.allow(StalenessFunction.parseNs(age), System.nanoTime());
         }
-        this.connection = new MirrorConnection(database, user, passwordHash, h2Settings, staleness);
+        boolean pushesDown = Utils.parseBoolean(h2Settings.remove(PUSHDOWN_SETTING), true, false);
+        this.connection = new MirrorConnection(database, user, passwordHash, h2Settings, staleness, pushesDown);
         this.runner = new StatementRunner(connection);
     }
 

@@ -33,6 +33,7 @@ final class MirrorConnection {
     private final Map<String, String> settings;
     private final NamedStatements namedStatements = new NamedStatements();
     private final Staleness staleness;
+    private final boolean pushesDown;
     private CatalogMirror mirror;
     private volatile JdbcConnection h2;
     private SessionLocal session;
@@ -45,13 +46,15 @@ final class MirrorConnection {
             String user,
             String passwordHash,
             Map<String, String> settings,
-            Staleness staleness)
+            Staleness staleness,
+            boolean pushesDown)
             throws SQLException {
         this.database = database;
         this.user = user;
         this.passwordHash = passwordHash;
         this.settings = settings;
         this.staleness = staleness;
+        this.pushesDown = pushesDown;
         CatalogMirror newest = database.mirror(user, passwordHash, null);
         try {
             enter(newest, newest.connect(user, passwordHash, settings));
@@ -66,6 +69,9 @@ final class MirrorConnection {
         h2 = connection;
         session = (SessionLocal) connection.getSession();
         mirror.state(session).takeStaleness(staleness);
+        if (!pushesDown) {
+            mirror.disablePushdown(session);
+        }
     }
 
     CatalogMirror mirror() {

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -17,7 +18,7 @@ import org.h2.table.TableFilter;
  * The index of a primary key whose value is the row number. It has no entries, and searches the rows themselves. Safe
  * for many threads.
  */
-final class DelegateIndex extends Index {
+final class DelegateIndex extends Index implements PushdownIndex {
     private static final double COST_FACTOR = 10;
 
     private final RowIndex rows;
@@ -48,6 +49,11 @@ final class DelegateIndex extends Index {
     @Override
     public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
         return rows.find(session, first, last, reverse);
+    }
+
+    @Override
+    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
+        return rows.findFor(filter, session, first, last);
     }
 
     @Override

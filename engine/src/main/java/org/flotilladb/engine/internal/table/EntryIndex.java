@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -12,9 +13,11 @@ import org.flotilladb.engine.internal.codec.KeyCodec.Rounding;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.ReferenceCursor;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -33,7 +36,7 @@ import org.h2.value.Value;
  * unless the entry must be unique. The value is the row number. A search reads the rows of the entries in batches. Safe
  * for many threads.
  */
-public final class EntryIndex extends Index implements InsertChecks.Unique {
+public final class EntryIndex extends Index implements InsertChecks.Unique, PushdownIndex {
     private static final double COST_FACTOR = 10;
     private static final int FIRST_BATCH = 16;
     private static final int MAX_BATCH = 512;
@@ -290,10 +293,28 @@ public final class EntryIndex extends Index implements InsertChecks.Unique {
         }
     }
 
+    @Override
+    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
+        Cursor groups = null;
+        if (first == null && last == null && regionTable.mirror().pushesDown(session)) {
+            checkUsable();
+            try {
+                groups = regionTable.rowIndex().findGroups(filter, session, this);
+            } catch (KeySpaceException e) {
+                throw SqlErrorConverter.convert(e);
+            }
+        }
+        return groups != null ? groups : find(session, first, last, false);
+    }
+
     private Cursor entries(SessionLocal session, byte[] start, byte[] end, boolean reverse, int limit) {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);
-        KeyCursor cursor = transaction.scan(start, end, reverse, limit, mark);
+        boolean asksForRows =
+                !reverse && limit == 0 && mark < 0 && regionTable.mirror().pushesDown(session);
+        KeyCursor cursor = asksForRows
+                ? transaction.scanReferences(start, end, regionTable.rowsPrefix())
+                : transaction.scan(start, end, reverse, limit, mark);
         Entries found = new Entries(session, cursor, mark, limit > 0 ? limit : FIRST_BATCH);
         regionTable.state(session).joinReads.opened(found);
         return found;
@@ -420,20 +441,30 @@ public final class EntryIndex extends Index implements InsertChecks.Unique {
         private void fetch() {
             session.checkCanceled();
             List<byte[]> keys = new ArrayList<>();
+            List<byte[]> received = new ArrayList<>();
+            List<byte[]> missing = new ArrayList<>();
             try {
                 while (keys.size() < batchSize) {
                     if (!entries.next()) {
                         ended = true;
                         break;
                     }
-                    keys.add(regionTable.rowKey(KeyBytes.signedAt(entries.value(), 0)));
+                    byte[] key = regionTable.rowKey(KeyBytes.signedAt(entries.value(), 0));
+                    byte[] value = entries instanceof ReferenceCursor withRows ? withRows.referenced() : null;
+                    keys.add(key);
+                    received.add(value);
+                    if (value == null) {
+                        missing.add(key);
+                    }
                 }
                 batchSize = Math.min(MAX_BATCH, batchSize * 4);
-                List<byte[]> values = regionTable.transaction(session).getAll(keys, mark);
+                Iterator<byte[]> fetched =
+                        regionTable.transaction(session).getAll(missing, mark).iterator();
                 List<Row> rows = new ArrayList<>(keys.size());
                 for (int i = 0; i < keys.size(); i++) {
-                    if (values.get(i) != null) {
-                        rows.add(regionTable.decode(session, regionTable.rowNumber(keys.get(i)), values.get(i)));
+                    byte[] value = received.get(i) != null ? received.get(i) : fetched.next();
+                    if (value != null) {
+                        rows.add(regionTable.decode(session, regionTable.rowNumber(keys.get(i)), value));
                     }
                 }
                 batch = rows;

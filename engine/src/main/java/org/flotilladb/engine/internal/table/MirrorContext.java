@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,6 +29,7 @@ public abstract class MirrorContext {
     private final TableResources tableResources;
     private final LobStorage lobs;
     private final ConcurrentHashMap<SessionLocal, SessionState> states = new ConcurrentHashMap<>();
+    private final Set<SessionLocal> withoutPushdown = ConcurrentHashMap.newKeySet();
     private final AtomicLong markIds = new AtomicLong();
     /** The marks of closed sessions. H2 keeps an entry for each of their ids, so new sessions use them again. */
     private final ConcurrentLinkedQueue<SavepointPositions> unusedMarks = new ConcurrentLinkedQueue<>();
@@ -189,6 +191,15 @@ public abstract class MirrorContext {
         return state != null ? state : states.computeIfAbsent(session, s -> new SessionState(this, marks()));
     }
 
+    /** Makes H2 evaluate all rows of the session's queries itself. */
+    public void disablePushdown(SessionLocal session) {
+        withoutPushdown.add(session);
+    }
+
+    boolean pushesDown(SessionLocal session) {
+        return !withoutPushdown.contains(session);
+    }
+
     private SavepointPositions marks() {
         SavepointPositions unused = unusedMarks.poll();
         return unused == null ? new SavepointPositions(markIds.incrementAndGet()) : unused;
@@ -215,6 +226,7 @@ public abstract class MirrorContext {
 
     /** Removes the state of a session of H2 that was closed. */
     public void forget(SessionLocal session) {
+        withoutPushdown.remove(session);
         SessionState state = states.remove(session);
         if (state != null) {
             // H2 drops the temporary tables of a session after the end of its last transaction.

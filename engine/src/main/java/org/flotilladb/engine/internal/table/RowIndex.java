@@ -8,6 +8,9 @@ import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.pushdown.PushdownCursor;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex;
+import org.flotilladb.engine.internal.pushdown.ScanPushdown;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -31,7 +34,7 @@ import org.h2.value.ValueNull;
  * The rows of a table, in the order of their numbers. H2 uses it for scans and for look-ups by row number. Safe for
  * many threads.
  */
-public final class RowIndex extends Index implements InsertChecks.Unique {
+public final class RowIndex extends Index implements InsertChecks.Unique, PushdownIndex {
     private static final double COST_FACTOR = 10;
 
     private final KeySpaceTable regionTable;
@@ -199,7 +202,21 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         }
     }
 
+    @Override
+    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
+        try {
+            return find(session, bound(first, true), bound(last, false), false, 0, filter);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
+    }
+
     Cursor find(SessionLocal session, Long from, Long to, boolean reverse, int limit) {
+        return find(session, from, to, reverse, limit, null);
+    }
+
+    /** @param filter as in {@link #findFor}, or null for all rows and columns */
+    private Cursor find(SessionLocal session, Long from, Long to, boolean reverse, int limit, TableFilter filter) {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);
         if (from != null && from.equals(to)) {
@@ -221,9 +238,32 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
         byte[] end = to == null || to == Long.MAX_VALUE
                 ? KeyBytes.after(regionTable.rowsPrefix())
                 : regionTable.rowKey(to + 1);
-        Rows rows = new Rows(session, transaction.scan(start, end, reverse, limit, mark));
+        KeyCursor filtered = null;
+        if (filter != null && regionTable.mirror().pushesDown(session)) {
+            ScanPushdown pushdown = new ScanPushdown(session, regionTable, transaction, start, end, mark);
+            KeyCursor groups = pushdown.groups(filter);
+            if (groups != null) {
+                return new Rows(session, groups);
+            }
+            filtered = pushdown.filteredRows(filter);
+        }
+        Rows rows = new Rows(session, filtered != null ? filtered : transaction.scan(start, end, reverse, limit, mark));
         regionTable.state(session).joinReads.opened(rows);
         return rows;
+    }
+
+    /** The groups of all rows in the order of another index, or null if the caller must read that index. */
+    Cursor findGroups(TableFilter filter, SessionLocal session, Index order) {
+        KeyCursor groups =
+                allRows(session).groupsInOrderOf(order, filter, value -> regionTable.decode(session, 0, value));
+        return groups == null ? null : new Rows(session, groups);
+    }
+
+    private ScanPushdown allRows(SessionLocal session) {
+        KeyTransaction transaction = regionTable.transaction(session);
+        long mark = regionTable.state(session).readsUpTo(regionTable);
+        byte[] start = regionTable.rowsPrefix();
+        return new ScanPushdown(session, regionTable, transaction, start, KeyBytes.after(start), mark);
     }
 
     /** Throws if the row does not exist. H2 runs a statement again after this error, without undoing it. */
@@ -249,6 +289,10 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
             SortOrder sortOrder,
             AllColumnsForPlan allColumnsSet,
             boolean isSelectCommand) {
+        // H2 asks for the cost of this index in each plan, before it chooses an index.
+        if (filters != null && filters[filter].getTable() == table) {
+            PushdownCursor.install(filters[filter]);
+        }
         return COST_FACTOR
                 * getCostRangeIndex(
                         masks,
@@ -289,6 +333,9 @@ public final class RowIndex extends Index implements InsertChecks.Unique {
 
     @Override
     public long getRowCount(SessionLocal session) {
+        if (regionTable.mirror().pushesDown(session)) {
+            return allRows(session).countRows();
+        }
         long count = 0;
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.state(session).readsUpTo(regionTable);

@@ -1,0 +1,164 @@
+package org.flotilladb.driver.keyspace;
+
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.flotilladb.engine.keyspace.ResultCursor;
+import org.flotilladb.region.client.PushdownReads;
+import org.flotilladb.region.client.read.PushdownPage;
+import org.flotilladb.region.runtime.KvReader.Pair;
+
+/**
+ * Scans a range with a program, in several Regions at the same time, and returns the results in key order. Only {@link #next} sends
+ * requests, so a cursor that is abandoned causes no further work. Used by one thread.
+ */
+final class ProgramCursor implements ResultCursor {
+    private static final int FIRST_REQUEST_ROWS = 128;
+    private static final int MAX_REQUEST_ROWS = 16_384;
+    private static final int MAX_PAGE_BYTES = 1 << 20;
+    private static final int MAX_PARALLEL_REGIONS = 8;
+    /** A Region receives no request while its unused responses have this size. */
+    private static final int MAX_UNUSED_BYTES = 256 << 10;
+
+    private static final int RESPONSE_OVERHEAD_BYTES = 256;
+
+    private record Response(byte[] start, byte[] end, PushdownPage content, long sizeBytes) {}
+
+    /** The part of the range that was in one Region when its scan began. */
+    private static final class Part {
+        private final byte[] end;
+        private final ArrayDeque<Response> unused = new ArrayDeque<>();
+        /** The first key that no response covers; null at the end. */
+        private byte[] from;
+
+        private CompletableFuture<PushdownPage> request;
+        private long unusedBytes;
+
+        Part(byte[] from, byte[] end) {
+            this.from = from;
+            this.end = end;
+        }
+    }
+
+    private final PushdownReads reads;
+    private final byte[] program;
+    private final byte[] end;
+    private final ArrayDeque<Part> parts = new ArrayDeque<>();
+    /** The first key that belongs to no part yet. */
+    private byte[] unassigned;
+
+    private int requestRows;
+    private Iterator<Pair> rows = Collections.emptyIterator();
+    private Pair row;
+    private byte[] result;
+
+    /** @param readsAll false if the caller may need only the first rows; requests then start small and grow */
+    ProgramCursor(PushdownReads reads, byte[] program, byte[] start, byte[] end, boolean readsAll) {
+        this.reads = reads;
+        this.program = program;
+        this.unassigned = start;
+        this.end = end;
+        this.requestRows = readsAll ? MAX_REQUEST_ROWS : FIRST_REQUEST_ROWS;
+    }
+
+    @Override
+    public boolean next() {
+        result = null;
+        while (!rows.hasNext()) {
+            Response response = nextResponse();
+            if (response == null) {
+                return false;
+            }
+            reads.markRead(response.start(), response.end());
+            requestRows = Math.min(MAX_REQUEST_ROWS, requestRows * 4);
+            result = response.content().result();
+            if (result != null) {
+                return true;
+            }
+            rows = response.content().page().rows().iterator();
+        }
+        row = rows.next();
+        return true;
+    }
+
+    private Response nextResponse() {
+        while (true) {
+            addParts();
+            Part first = parts.peek();
+            if (first == null) {
+                return null;
+            }
+            parts.forEach(this::receive);
+            Response response = first.unused.poll();
+            if (response == null && first.from == null) {
+                parts.remove();
+                continue;
+            }
+            first.unusedBytes -= response == null ? 0 : response.sizeBytes();
+            if (response == null || readsAhead()) {
+                parts.forEach(this::send);
+            }
+            if (response != null) {
+                return response;
+            }
+            BlockingCalls.await(CompletableFuture.anyOf(parts.stream()
+                    .map(part -> part.request)
+                    .filter(Objects::nonNull)
+                    .toArray(CompletableFuture<?>[]::new)));
+        }
+    }
+
+    /** A scan that has come so far will probably continue. */
+    private boolean readsAhead() {
+        return requestRows == MAX_REQUEST_ROWS;
+    }
+
+    private void addParts() {
+        while (parts.size() < (readsAhead() ? MAX_PARALLEL_REGIONS : 1)
+                && Arrays.compareUnsigned(unassigned, end) < 0) {
+            byte[] partEnd = BlockingCalls.await(reads.endInRegion(unassigned, end));
+            parts.add(new Part(unassigned, partEnd));
+            unassigned = partEnd;
+        }
+    }
+
+    private void send(Part part) {
+        if (part.request == null && part.from != null && part.unusedBytes < MAX_UNUSED_BYTES) {
+            part.request = reads.evaluate(part.from, part.end, requestRows, MAX_PAGE_BYTES, program);
+        }
+    }
+
+    private void receive(Part part) {
+        if (part.request == null || !part.request.isDone()) {
+            return;
+        }
+        PushdownPage content = BlockingCalls.await(part.request);
+        part.request = null;
+        long sizeBytes = RESPONSE_OVERHEAD_BYTES + (content.result() == null ? 0 : content.result().length);
+        for (Pair each : content.page().rows()) {
+            sizeBytes += each.key().length + each.value().length;
+        }
+        byte[] resumeKey = content.page().resumeKey();
+        part.unused.add(new Response(part.from, resumeKey == null ? part.end : resumeKey, content, sizeBytes));
+        part.unusedBytes += sizeBytes;
+        part.from = resumeKey;
+    }
+
+    @Override
+    public byte[] result() {
+        return result;
+    }
+
+    @Override
+    public byte[] key() {
+        return row.key();
+    }
+
+    @Override
+    public byte[] value() {
+        return row.value();
+    }
+}

@@ -1,0 +1,165 @@
+package org.flotilladb.engine.internal.pushdown;
+
+import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.keyspace.RowEvaluator;
+import org.h2.value.Value;
+import org.h2.value.ValueNull;
+
+/**
+ * Runs a program over consecutive rows. {@link ProgramResult} decodes the result.
+ *
+ * <p>A row never causes an error here. If an expression fails or the row is invalid, the result contains the whole row, and H2 decides.
+ * Not thread-safe.
+ */
+public final class ProgramRun implements RowEvaluator {
+    /** The result is full at this size. It may exceed it by what one row adds. */
+    private static final int MAX_RESULT_BYTES = 1 << 20;
+    /** A larger row is not grouped, because each key and each MIN or MAX of a program may copy it. */
+    private static final int MAX_GROUPED_ROW_BYTES = 16 << 10;
+    /** The estimated memory of a returned row or a partial aggregate, without keys and values. */
+    private static final int OVERHEAD_BYTES = 64;
+
+    private static final ByteBuffer ONLY_GROUP = ByteBuffer.allocate(0);
+
+    /** @param others the aggregates of the later rows of the group; empty if there can be none */
+    private record Returned(byte[] key, byte[] row, PartialAggregate[] others) {}
+
+    private final ScanProgram program;
+    private final RowAggregate[] aggregates;
+    private final RowColumns columns = new RowColumns();
+    private final Value[] arguments;
+    private final List<Returned> returned = new ArrayList<>();
+    private final Map<ByteBuffer, PartialAggregate[]> groups = new HashMap<>();
+    /** The group of the last row, which saves the look-up for queries without GROUP BY. */
+    private PartialAggregate[] lastGroup;
+
+    private long sizeBytes;
+    private long magnitude;
+
+    ProgramRun(ScanProgram program) {
+        this.program = program;
+        this.aggregates = program.aggregates().toArray(new RowAggregate[0]);
+        this.arguments = new Value[aggregates.length];
+    }
+
+    /** @throws IllegalArgumentException if the bytes are no valid program */
+    public static RowEvaluator of(byte[] program) {
+        try {
+            return new ProgramRun(ScanProgram.decode(program));
+        } catch (UnsupportedProgramException e) {
+            throw new IllegalArgumentException("it has " + e.getMessage(), e);
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException("it ends early or has an invalid value", e);
+        }
+    }
+
+    @Override
+    public boolean add(byte[] key, byte[] row) {
+        try {
+            columns.moveTo(row);
+            if (program.filter().evaluate(columns).isTrue()) {
+                if (program.isGrouped()) {
+                    addToGroup(key, row);
+                } else {
+                    addRow(key, project(row), 0);
+                }
+            }
+        } catch (RuntimeException | StackOverflowError e) {
+            // Arrays in a row may be nested to any depth. Later rows begin new groups, so H2 receives all values in key
+            // order.
+            addRow(key, row, 0);
+            groups.clear();
+            lastGroup = null;
+        }
+        return sizeBytes < MAX_RESULT_BYTES;
+    }
+
+    /** Changes nothing if it throws. */
+    private void addToGroup(byte[] key, byte[] row) {
+        require(row.length <= MAX_GROUPED_ROW_BYTES || !copiesValues(), "a row that is too large");
+        for (int i = 0; i < aggregates.length; i++) {
+            arguments[i] = aggregates[i].evaluate(columns);
+        }
+        ByteBuffer groupKey = groupKey();
+        PartialAggregate[] group = lastGroup != null && program.groupBy().isEmpty() ? lastGroup : groups.get(groupKey);
+        if (group == null) {
+            group = addRow(key, project(row), aggregates.length);
+            groups.put(groupKey, group);
+            sizeBytes += groupKey.capacity();
+        } else {
+            addArguments(group);
+        }
+        lastGroup = group;
+    }
+
+    private boolean copiesValues() {
+        return !program.groupBy().isEmpty()
+                || program.aggregates().stream()
+                        .anyMatch(each ->
+                                each.argument().type() == Value.VARCHAR && each.kind() != RowAggregate.Kind.COUNT);
+    }
+
+    private void addArguments(PartialAggregate[] group) {
+        for (int i = 0; i < group.length; i++) {
+            Value value = arguments[i];
+            sizeBytes += group[i].add(value);
+            if (aggregates[i].kind() == RowAggregate.Kind.SUM
+                    && value != ValueNull.INSTANCE
+                    && ProgramValues.isSmallInteger(value.getValueType())) {
+                magnitude += Math.abs(value.getLong());
+            }
+        }
+    }
+
+    private ByteBuffer groupKey() {
+        if (program.groupBy().isEmpty()) {
+            return ONLY_GROUP;
+        }
+        RowWriter out = new RowWriter();
+        for (RowExpression key : program.groupBy()) {
+            key.copy(columns, out);
+        }
+        return ByteBuffer.wrap(out.toBytes());
+    }
+
+    private byte[] project(byte[] row) {
+        return program.columns() == null ? row : columns.project(program.columns());
+    }
+
+    private PartialAggregate[] addRow(byte[] key, byte[] row, int aggregateCount) {
+        PartialAggregate[] others = new PartialAggregate[aggregateCount];
+        for (int i = 0; i < aggregateCount; i++) {
+            others[i] = new PartialAggregate(aggregates[i].kind());
+        }
+        returned.add(new Returned(key, row, others));
+        sizeBytes += key.length + row.length + (1L + aggregateCount) * OVERHEAD_BYTES;
+        return others;
+    }
+
+    int returnedCount() {
+        return returned.size();
+    }
+
+    @Override
+    public byte[] result() {
+        RowWriter out = new RowWriter();
+        out.number(magnitude);
+        out.number(returned.size());
+        for (Returned each : returned) {
+            out.block(each.key());
+            out.block(each.row());
+            out.number(each.others().length);
+            for (PartialAggregate partial : each.others()) {
+                partial.encode(out);
+            }
+        }
+        return out.toBytes();
+    }
+}

@@ -1,0 +1,138 @@
+package org.flotilladb.engine.internal.pushdown;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
+import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
+import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.ResultCursor;
+import org.h2.engine.SessionLocal;
+import org.h2.index.Index;
+import org.h2.result.SearchRow;
+import org.h2.table.Table;
+import org.h2.table.TableFilter;
+
+/** Scans the rows in {@code [start, end)} of a table with a program, and chooses where it runs. Used by the thread of the session. */
+public final class ScanPushdown {
+    /** The limits of the groups that are sorted in memory in place of reading an index. */
+    private static final int MAX_SORTED_ROWS = 32_768;
+
+    private static final int MAX_SORTED_BYTES = 4 << 20;
+
+    private static final ScanProgram COUNT_ROWS =
+            new ScanProgram(ScanProgram.ALL_ROWS, new BitSet(), true, List.of(), List.of(RowAggregate.COUNT_ALL));
+
+    private final SessionLocal session;
+    private final Table table;
+    private final KeyTransaction transaction;
+    private final byte[] start;
+    private final byte[] end;
+    private final long mark;
+
+    /** @param mark as in {@link KeyTransaction#scan(byte[], byte[], boolean, int, long)} */
+    public ScanPushdown(
+            SessionLocal session, Table table, KeyTransaction transaction, byte[] start, byte[] end, long mark) {
+        this.session = session;
+        this.table = table;
+        this.transaction = transaction;
+        this.start = start;
+        this.end = end;
+        this.mark = mark;
+    }
+
+    /** The first row of each group, or null if the query does not allow it. Only H2 may move the cursor. */
+    public KeyCursor groups(TableFilter filter) {
+        GroupedQuery query = compileGroups(filter);
+        return query == null ? null : new QueryFeed(session, run(query.program())::next, query);
+    }
+
+    private GroupedQuery compileGroups(TableFilter filter) {
+        return filter.getSelect().isGroupQuery() ? new QueryCompiler(session, filter).grouped() : null;
+    }
+
+    /**
+     * Like {@link #groups}, in place of a scan of a whole index. H2 chooses such a scan for GROUP BY, and relies on its order. Also returns
+     * null if there are too many groups.
+     *
+     * @param decode decodes the value of a row
+     */
+    public KeyCursor groupsInOrderOf(Index index, TableFilter filter, Function<byte[], SearchRow> decode) {
+        GroupedQuery query = compileGroups(filter);
+        if (query == null || query.program().dependsOnOrder()) {
+            return null;
+        }
+        record Decoded(ResultRow row, SearchRow columns) {}
+        List<Decoded> all = new ArrayList<>();
+        long sizeBytes = 0;
+        ResultRows rows = run(query.program());
+        for (ResultRow row = rows.next(); row != null; row = rows.next()) {
+            sizeBytes += row.value().length;
+            for (ProgramResult.Partial partial : row.others()) {
+                sizeBytes += Long.BYTES + partial.value().getMemory();
+            }
+            if (all.size() == MAX_SORTED_ROWS || sizeBytes > MAX_SORTED_BYTES || !rows.isExact()) {
+                return null;
+            }
+            all.add(new Decoded(row, decode.apply(row.value())));
+        }
+        all.sort(Comparator.comparing(Decoded::columns, index::compareRows));
+        Iterator<Decoded> sorted = all.iterator();
+        return new QueryFeed(session, () -> sorted.hasNext() ? sorted.next().row() : null, query);
+    }
+
+    /** The rows that may meet the condition, with the columns that the query uses. Null if no Store can omit anything. */
+    public KeyCursor filteredRows(TableFilter filter) {
+        if (!transaction.canEvaluate(start, end)) {
+            return null;
+        }
+        ScanProgram program = new QueryCompiler(session, filter).filtered();
+        ResultCursor results = program == null ? null : atStores(program);
+        return results == null ? null : new QueryFeed(session, rowsOf(results)::next, null);
+    }
+
+    public long countRows() {
+        long count = 0;
+        ResultRows rows = run(COUNT_ROWS);
+        for (ResultRow row = rows.next(); row != null; row = rows.next()) {
+            count += row.others().isEmpty() ? 1 : 1 + row.others().get(0).count();
+            session.checkCanceled();
+        }
+        return count;
+    }
+
+    private ResultRows run(ScanProgram program) {
+        ResultCursor results = transaction.canEvaluate(start, end) ? atStores(program) : null;
+        if (results == null) {
+            ReadExplanations.notePushdown(table, "aggregated during the scan");
+            results = new LocalEvaluation(program, scanFrom(start));
+        }
+        return rowsOf(results);
+    }
+
+    /** Returns null if the Stores would reject the program because of the size of its constants. */
+    private ResultCursor atStores(ScanProgram program) {
+        byte[] encoded = program.encode();
+        try {
+            ScanProgram.decode(encoded);
+        } catch (UnsupportedProgramException e) {
+            return null;
+        }
+        ReadExplanations.notePushdown(
+                table, program.isGrouped() ? "aggregated at the Stores" : "filtered at the Stores");
+        return transaction.evaluate(start, end, encoded, program.isGrouped());
+    }
+
+    private ResultRows rowsOf(ResultCursor results) {
+        return new ResultRows(session, results, this::scanFrom);
+    }
+
+    private KeyCursor scanFrom(byte[] key) {
+        return transaction.scan(key, end, false, 0, mark);
+    }
+}

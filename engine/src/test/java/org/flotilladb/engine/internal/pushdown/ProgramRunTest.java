@@ -1,0 +1,170 @@
+package org.flotilladb.engine.internal.pushdown;
+
+import static org.flotilladb.engine.internal.pushdown.RowExpression.condition;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Random;
+import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
+import org.flotilladb.engine.keyspace.ResultCursor;
+import org.flotilladb.engine.keyspace.RowEvaluator;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.value.Value;
+import org.h2.value.ValueInteger;
+import org.h2.value.ValueNumeric;
+import org.h2.value.ValueVarchar;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Programs and rows come from clients, so a run must be bounded and safe for all bytes. */
+@Timeout(60)
+class ProgramRunTest {
+    private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
+    private static final byte[] KEY = {1};
+    private static final RowExpression NUMBER = RowExpression.column(0, Value.INTEGER);
+    private static final RowExpression TEXT = RowExpression.column(1, Value.VARCHAR);
+    private static final RowExpression DOUBLED =
+            RowExpression.of(Operator.PLUS, Value.INTEGER, List.of(NUMBER, NUMBER));
+    private static final ScanProgram PROGRAM = new ScanProgram(
+            condition(Operator.LESS, RowExpression.constant(ValueNumeric.get(new BigDecimal("0.5"))), NUMBER),
+            BitSet.valueOf(new byte[] {3}),
+            true,
+            List.of(TEXT),
+            List.of(new RowAggregate(RowAggregate.Kind.SUM, DOUBLED), new RowAggregate(RowAggregate.Kind.MAX, TEXT)));
+
+    private static byte[] row(int number, String text) {
+        return RowCodec.encode(
+                new Value[] {ValueInteger.get(number), ValueVarchar.get(text), ValueVarchar.get("unused")});
+    }
+
+    private static byte[] damaged(byte[] bytes, Random random) {
+        byte[] copy =
+                Arrays.copyOf(bytes, random.nextInt(4) == 0 ? 1 + random.nextInt(2 * bytes.length) : bytes.length);
+        for (int left = random.nextInt(3); left >= 0; left--) {
+            copy[random.nextInt(copy.length)] = (byte) random.nextInt(random.nextBoolean() ? 42 : 256);
+        }
+        return copy;
+    }
+
+    @Test
+    void damagedProgramIsRejectedOrRunsOnDamagedRows() {
+        System.out.println("ProgramRunTest: -Dflotilla.seed=" + SEED);
+        Random random = new Random(SEED);
+        int accepted = 0;
+        for (int i = 0; i < 20_000; i++) {
+            RowEvaluator run;
+            try {
+                run = ProgramRun.of(damaged(PROGRAM.encode(), random));
+            } catch (IllegalArgumentException e) {
+                continue;
+            }
+            accepted++;
+            for (int j = 0; j < 10; j++) {
+                run.add(KEY, j % 2 == 0 ? row(j, "a") : damaged(row(j, "a"), random));
+            }
+            ProgramResult.decode(run.result());
+        }
+        assertTrue(accepted > 100, accepted + " programs were valid");
+    }
+
+    @Test
+    void deeplyNestedProgramIsRejected() {
+        RowWriter out = new RowWriter();
+        out.write(1);
+        out.write(0);
+        for (int i = 0; i < 5000; i++) {
+            out.write(List.of(Operator.values()).indexOf(Operator.NOT));
+            out.write(Value.BOOLEAN);
+            out.number(1);
+        }
+        assertThrows(IllegalArgumentException.class, () -> ProgramRun.of(out.toBytes()));
+    }
+
+    @Test
+    void rowThatOverflowsIsReturnedWholeAndEndsTheGroups() {
+        RowEvaluator run = ProgramRun.of(PROGRAM.encode());
+        for (int number : new int[] {0, 1, 2, 3, Integer.MAX_VALUE, 4}) {
+            run.add(KEY, row(number, "a"));
+        }
+
+        List<ProgramResult.ResultRow> rows = ProgramResult.decode(run.result()).rows();
+        assertEquals(3, rows.size());
+        assertEquals(10, rows.get(0).others().get(0).value().getLong());
+        assertArrayEquals(row(Integer.MAX_VALUE, "a"), rows.get(1).value());
+    }
+
+    @Test
+    void runEndsWhenItsGroupsFillTheResult() {
+        RowEvaluator run = ProgramRun.of(PROGRAM.encode());
+        int groups = 1;
+        while (run.add(KEY, row(1, "group " + groups))) {
+            assertTrue(groups++ < 10_000);
+        }
+        assertTrue(run.result().length < 1 << 20);
+    }
+
+    @Test
+    void sumsThatDoublesWouldRoundAreReplacedByRows() throws SQLException {
+        RowWriter result = new RowWriter();
+        result.number(ResultRows.MAX_EXACT_MAGNITUDE);
+        result.number(1);
+        result.block(KEY);
+        result.block(row(1, "partial"));
+        result.number(0);
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            SessionLocal session =
+                    (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+            ResultRows rows =
+                    new ResultRows(session, new OnePosition(null, result.toBytes()), key -> new OnePosition(key, null));
+
+            assertArrayEquals(row(1, "plain"), rows.next().value());
+            assertNull(rows.next());
+            assertFalse(rows.isExact());
+        }
+    }
+
+    private static final class OnePosition implements ResultCursor {
+        private final byte[] key;
+        private final byte[] result;
+        private int calls;
+
+        OnePosition(byte[] key, byte[] result) {
+            this.key = key;
+            this.result = result;
+        }
+
+        @Override
+        public boolean next() {
+            return calls++ == 0;
+        }
+
+        @Override
+        public byte[] result() {
+            return result;
+        }
+
+        @Override
+        public byte[] key() {
+            return key;
+        }
+
+        @Override
+        public byte[] value() {
+            return row(1, "plain");
+        }
+    }
+}

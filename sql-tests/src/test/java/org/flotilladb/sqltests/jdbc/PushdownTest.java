@@ -1,0 +1,194 @@
+package org.flotilladb.sqltests.jdbc;
+
+import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The Stores evaluate queries of a remote client, and transactions behave as with ordinary scans. */
+@Timeout(120)
+class PushdownTest {
+    private static RemoteDatabase database;
+
+    @BeforeAll
+    static void open(@TempDir Path folder) throws Exception {
+        database = new RemoteDatabase(folder);
+        database.assertSame(
+                "CREATE TABLE big (id INT PRIMARY KEY, g INT, n BIGINT, s VARCHAR)",
+                "INSERT INTO big SELECT x, MOD(x, 7), x, 'row ' || x FROM SYSTEM_RANGE(1, 20000)");
+    }
+
+    @AfterAll
+    static void close() throws SQLException {
+        database.close();
+    }
+
+    /** Creates a table with 1000 rows in 20 Regions, in which the sum of {@code n} is 1000. */
+    private static void createSplit(String table) throws SQLException {
+        database.assertSame(
+                "CREATE TABLE " + table + " (id INT PRIMARY KEY, n INT)",
+                "INSERT INTO " + table + " SELECT x, 1 FROM SYSTEM_RANGE(1, 1000)");
+        for (int id = 50; id < 1000; id += 50) {
+            rows(database.flotilla, "CALL FLOTILLA_SPLIT('" + table + "', " + id + ")");
+        }
+    }
+
+    private static String plan(Connection connection, String query) throws SQLException {
+        return rows(connection, "EXPLAIN ANALYZE " + query).get(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "COUNT(*), SUM(n) FROM big",
+                "COUNT(*) FROM big",
+                "g, AVG(n), MAX(s) FROM big WHERE n > 5 GROUP BY g"
+            })
+    void aggregateNeedsFewerRequestsThanTheRowsWould(String query) throws SQLException {
+        // The rows alone would need 12 pages.
+        assertTrue(database.requests("SELECT " + query) <= 5);
+        assertTrue(plan(database.flotilla, "SELECT " + query).contains("(aggregated at the Stores)"));
+    }
+
+    @Test
+    void storeReturnsOnlyMatchingRows() throws SQLException {
+        String query = "SELECT s FROM big WHERE n IN (7, 19999)";
+        database.assertSame(query);
+        // H2 counts the end of the scan, too.
+        assertTrue(plan(database.flotilla, query).contains("scanCount: 3 "));
+        try (Connection off = database.connect(";PUSHDOWN=FALSE")) {
+            assertTrue(plan(off, query).contains("scanCount: 20001 "));
+            database.assertSame("CREATE TABLE new_mirror (id INT)");
+            assertTrue(plan(off, "SELECT SUM(n) FROM big").contains("scanCount: 20001 "));
+        }
+    }
+
+    @Test
+    void fullResultsContinueAtTheNextRow() throws SQLException {
+        database.assertSame(
+                "SELECT n, COUNT(*), MIN(s), MAX(s), SUM(g) FROM big GROUP BY n", "SELECT id, s FROM big WHERE g < 6");
+    }
+
+    @Test
+    void groupByIndexedColumnKeepsTheOrderOfTheIndex() throws SQLException {
+        createSplit("indexed");
+        database.assertSame("UPDATE indexed SET n = NULLIF(MOD(id, 5), 3)", "CREATE INDEX ON indexed (n DESC)");
+        String query = "SELECT n, SUM(id) FROM indexed GROUP BY n";
+
+        database.assertSame(query);
+        String plan = plan(database.flotilla, query);
+        assertTrue(plan.contains("group sorted") && plan.contains("(aggregated at the Stores)"), plan);
+    }
+
+    @Test
+    void indexScanReturnsItsRowsFromOtherRegionsOfTheStore() throws SQLException {
+        createSplit("referenced");
+        database.assertSame("UPDATE referenced SET n = MOD(id, 100)", "CREATE INDEX ON referenced (n)");
+
+        // A timestamp and the scan, although the ten rows are in ten Regions.
+        assertEquals(2, database.requests("SELECT id FROM referenced WHERE n = 7"));
+        database.assertSame("SELECT id, n FROM referenced WHERE n > 3 ORDER BY n, id");
+    }
+
+    @Test
+    void indexScanSeesBufferedRowsAndRecordsItsReads() throws SQLException {
+        database.assertSame(
+                "CREATE TABLE items (id INT PRIMARY KEY, g INT, n INT)",
+                "CREATE INDEX ON items (g)",
+                "INSERT INTO items VALUES (1, 5, 0), (2, 5, 0)");
+        try (Connection connection = database.connect()) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            connection.setAutoCommit(false);
+            rows(connection, "UPDATE items SET n = 1 WHERE id = 1");
+
+            assertEquals(List.of("1", "0"), rows(connection, "SELECT n FROM items WHERE g = 5"));
+            rows(database.flotilla, "UPDATE items SET n = 2 WHERE id = 2");
+            assertThrows(SQLTransactionRollbackException.class, connection::commit);
+        }
+    }
+
+    @Test
+    void overflowFailsAsInH2() {
+        String query = "SELECT SUM(g * 2000000000) FROM big";
+        assertEquals(
+                "22003",
+                assertThrows(SQLException.class, () -> rows(database.flotilla, query))
+                        .getSQLState());
+    }
+
+    @Test
+    void aggregateSeesTheWritesOfItsTransaction() throws SQLException {
+        createSplit("written");
+        try (Connection connection = database.connect()) {
+            connection.setAutoCommit(false);
+            rows(connection, "DELETE FROM written WHERE id = 500");
+            rows(connection, "INSERT INTO written VALUES (2000, 10)");
+
+            assertEquals(List.of("1000|1009"), rows(connection, "SELECT COUNT(*), SUM(n) FROM written"));
+            assertEquals(List.of("2000"), rows(connection, "SELECT id FROM written WHERE n > 1"));
+            assertTrue(plan(connection, "SELECT SUM(n) FROM written WHERE id < 400")
+                    .contains("at the Stores"));
+        }
+    }
+
+    @Test
+    void queryForUpdateReadsWholeRows() throws SQLException {
+        assertFalse(plan(database.flotilla, "SELECT id FROM big WHERE n = 5 FOR UPDATE")
+                .contains("at the Stores"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"COUNT(*)", "id"})
+    void serializableCommitFailsIfAnOmittedRowHasChanged(String selected) throws SQLException {
+        String table = "skew" + selected.length();
+        createSplit(table);
+        try (Connection connection = database.connect()) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            connection.setAutoCommit(false);
+            assertTrue(plan(connection, "SELECT " + selected + " FROM " + table + " WHERE n = 2")
+                    .contains("at the Stores"));
+            rows(database.flotilla, "UPDATE " + table + " SET n = 2 WHERE id = 777");
+            rows(connection, "UPDATE " + table + " SET n = 2 WHERE id = 1");
+
+            assertThrows(SQLTransactionRollbackException.class, connection::commit);
+        }
+    }
+
+    @Test
+    void sumIsOfOneMomentDuringTransfersAndSplits() throws Exception {
+        createSplit("accounts");
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+            try (Connection connection = database.connect()) {
+                for (int i = 1; i <= 200; i++) {
+                    rows(
+                            connection,
+                            "UPDATE accounts SET n = n + SIGN(id - 500) WHERE id IN (" + i + ", " + (1000 - i) + ")");
+                    if (i % 20 == 0) {
+                        rows(connection, "CALL FLOTILLA_SPLIT('ACCOUNTS', " + (4 * i + 1) + ")");
+                    }
+                }
+            } catch (SQLException e) {
+                throw new IllegalStateException(e);
+            }
+        });
+        do {
+            assertEquals(List.of("1000|1000"), rows(database.flotilla, "SELECT COUNT(*), SUM(n) FROM accounts"));
+        } while (!writer.isDone());
+        writer.get();
+    }
+}
