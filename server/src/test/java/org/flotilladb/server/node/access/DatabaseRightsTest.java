@@ -1,0 +1,60 @@
+package org.flotilladb.server.node.access;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import java.util.Map;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RowReferences;
+import org.flotilladb.proto.ScanRequest;
+import org.flotilladb.server.node.EmbeddedNodes;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Scans with programs or references read only the keys of the user's database. */
+@Timeout(60)
+class DatabaseRightsTest {
+    private static final ByteString FOREIGN = ByteString.copyFromUtf8("other");
+
+    @Test
+    void pushdownStaysInTheDatabase() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", users);
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+
+        assertTrue(permits(rights, scan(own).setRowProgram(FOREIGN)));
+        assertFalse(permits(rights, scan(FOREIGN).setRowProgram(FOREIGN)));
+        assertTrue(permits(rights, scan(own).setReferences(references(own))));
+        assertFalse(permits(rights, scan(own).setReferences(references(FOREIGN))));
+        assertFalse(permits(rights, scan(own).setReferences(references(ByteString.EMPTY))));
+    }
+
+    private static DatabaseUsers usersOfNewDatabase() throws Exception {
+        try (KeySpace keySpace = new EmbeddedNodes().openMemory("rights", 1, 0);
+                SqlDatabase database = SqlDatabases.open(keySpace, "shop", Map.of())) {
+            database.connect("SA", "secret".toCharArray(), Map.of()).close();
+            return DatabaseUsers.read(keySpace, "shop", null);
+        }
+    }
+
+    private static RegionRequest.Builder scan(ByteString prefix) {
+        return RegionRequest.newBuilder()
+                .setScan(ScanRequest.newBuilder().setStart(prefix).setEnd(prefix.concat(FOREIGN)));
+    }
+
+    private static RowReferences references(ByteString prefix) {
+        return RowReferences.newBuilder().setKeyPrefix(prefix).setMaxRows(1).build();
+    }
+
+    private static boolean permits(DatabaseRights rights, RegionRequest.Builder request) {
+        return rights.rejectionReason(
+                        Envelope.newBuilder().setRegionRequest(request).build())
+                == null;
+    }
+}
