@@ -30,9 +30,9 @@ public final class ClusterKeySpaces {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "[::1]");
     /**
      * The largest number of requests for a first timestamp. A node of a new cluster may respond before it knows the id
-     * of its cluster. The requests take microseconds each and must outlast the disk sync that stores the id.
+     * of its cluster.
      */
-    private static final int MAX_FIRST_TIMESTAMPS = 50_000;
+    private static final int MAX_FIRST_TIMESTAMPS = 10;
 
     private ClusterKeySpaces() {}
 

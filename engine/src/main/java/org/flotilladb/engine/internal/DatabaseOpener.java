@@ -45,7 +45,7 @@ public final class DatabaseOpener {
     /** The names of all databases of a key space, the oldest first. */
     public static List<String> names(KeySpace keySpace) throws SQLException {
         H2Preloader.await();
-byte[] prefix = CatalogKeys.databaseNames();
+        byte[] prefix = CatalogKeys.databaseNames();
         byte[] end = prefix.clone();
         end[end.length - 1]++;
         KeyTransaction reader =
@@ -68,7 +68,7 @@ byte[] prefix = CatalogKeys.databaseNames();
 
     public static SqlDatabase open(KeySpace keySpace, String name, Map<String, String> settings) throws SQLException {
         H2Preloader.await();
-Map<String, String> rest = new TreeMap<>(settings);
+        Map<String, String> rest = new TreeMap<>(settings);
         String ifExists = rest.remove("IFEXISTS");
         return new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
     }

@@ -40,7 +40,8 @@ final class H2Preloader {
     }
 
     private static void runQuery() {
-        try (Connection h2 = new JdbcConnection("jdbc:h2:mem:;DB_CLOSE_ON_EXIT=FALSE", new Properties(), "", "", false);
+        try (Connection h2 =
+                        new JdbcConnection("jdbc:h2:mem:;DB_CLOSE_ON_EXIT=FALSE", new Properties(), "", "", false);
                 Statement statement = h2.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT COUNT(*) FROM INFORMATION_SCHEMA.SCHEMATA")) {
             rows.next();

@@ -15,6 +15,7 @@ import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.cluster.TimestampLimit;
 import org.flotilladb.region.store.command.LocalReader;
@@ -51,6 +52,7 @@ final class RequestDispatcher {
     private final AtomicInteger directReads = new AtomicInteger();
     private final Consumer<RegionPeer> touch;
     private final PlacementHost placement;
+    private final PlacementConnection cluster;
     private final TimestampLimit limit;
     private final StoreCounters counters;
     private final Supplier<String> whyStopped;
@@ -68,7 +70,7 @@ final class RequestDispatcher {
             NewestRequests newest,
             Consumer<RegionPeer> touch,
             PlacementHost placement,
-            TimestampLimit limit,
+            PlacementConnection cluster,
             StoreCounters counters,
             Supplier<String> whyStopped) {
         this.loop = loop;
@@ -80,7 +82,8 @@ final class RequestDispatcher {
         this.reads = new TimestampRequests(reader, settings.rowPrograms());
         this.touch = touch;
         this.placement = placement;
-        this.limit = limit;
+        this.cluster = cluster;
+        this.limit = cluster.timestamps();
         this.counters = counters;
         this.whyStopped = whyStopped;
     }
@@ -180,7 +183,10 @@ final class RequestDispatcher {
             answer.accept(notReady(stopped != null ? stopped : tooMany()));
             return;
         }
-        PlacementGroup group = request.hasTimestamp() ? placement.group() : null;
+        // A client of a new cluster requests timestamps until the node knows its cluster. These requests wait for the
+        // loop, which
+        // stores the id.
+        PlacementGroup group = request.hasTimestamp() && cluster.isKnown() ? placement.group() : null;
         PlacementResponse timestamps = group == null
                 ? null
                 : group.tryTimestamps(request.getTimestamp().getCount());

@@ -185,7 +185,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 new NewestRequests(newest),
                 peer -> touch(peer.group()),
                 placement,
-                cluster.timestamps(),
+                cluster,
                 counters,
                 stop::reason);
         syncer = new LogSyncer(resources, loop, syncTimes);

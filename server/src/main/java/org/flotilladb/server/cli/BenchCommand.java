@@ -145,9 +145,15 @@ final class BenchCommand implements Callable<Integer> {
         require(url != null, "bench wants the URL of a database, for example jdbc:flotilla:mem:bench");
         require(rows >= 1 && branches >= 1, "--rows and --branches want at least 1");
         int otherRows = againstRows == null ? rows : againstRows;
-        require(againstRows == null || (against != null && againstRows >= 1), "--against-rows wants --against, and at least 1");
-        require(regions >= 1 && regions <= Math.min(rows, 1000), "--regions wants 1 to 1000, and at most as many as --rows");
-        require(Math.min(rows, otherRows) >= 4 || workloads.stream().noneMatch(w -> w.label().startsWith("commit-")),
+        require(
+                againstRows == null || (against != null && againstRows >= 1),
+                "--against-rows wants --against, and at least 1");
+        require(
+                regions >= 1 && regions <= Math.min(rows, 1000),
+                "--regions wants 1 to 1000, and at most as many as --rows");
+        require(
+                Math.min(rows, otherRows) >= 4
+                        || workloads.stream().noneMatch(w -> w.label().startsWith("commit-")),
                 "--rows wants at least 4 for commits of two rows");
         require(seconds > 0 && warmUpSeconds >= 0, "--seconds wants more than 0, --warmup at least 0");
         require(clients.stream().allMatch(n -> n >= 1 && n <= 10_000), "--clients wants numbers from 1 to 10000");

@@ -30,8 +30,8 @@ public final class BenchmarkRunner {
             List<Integer> clients,
             int rows,
             int branches,
-int regions,
-double warmUpSeconds,
+            int regions,
+            double warmUpSeconds,
             double seconds,
             long seed,
             List<Long> pids,
@@ -53,8 +53,9 @@ double warmUpSeconds,
             DatabaseMetaData meta = keeper.getMetaData();
             String product = meta.getDriverName() + " " + meta.getDriverVersion();
             long startNs = System.nanoTime();
-            BenchmarkSchema.load(keeper, EnumSet.copyOf(options.workloads()), options.rows(), options.branches(), options.regions());
-progress.println(String.format(
+            BenchmarkSchema.load(
+                    keeper, EnumSet.copyOf(options.workloads()), options.rows(), options.branches(), options.regions());
+            progress.println(String.format(
                     Locale.ROOT,
                     "%s: %d rows a table loaded in %.1f s",
                     product,

@@ -1,7 +1,5 @@
 package org.flotilladb.server.cli.bench;
 
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -10,6 +8,8 @@ import java.sql.Statement;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /** Creates and fills the tables of the benchmark. The SQL is standard, so that other databases accept it. */
 final class BenchmarkSchema {
@@ -82,7 +82,7 @@ final class BenchmarkSchema {
         }
         if (items) {
             split(connection, "BENCH_ITEMS", rows, regions);
-fill(connection, "items", rows, groups(rows));
+            fill(connection, "items", rows, groups(rows));
         }
         if (halves) {
             fill(connection, "halves", rows, groups(rows));
@@ -91,7 +91,7 @@ fill(connection, "items", rows, groups(rows));
             fill(connection, "branches", branches, branches);
             fill(connection, "tellers", branches * TELLERS_PER_BRANCH, branches);
             split(connection, "BENCH_ACCOUNTS", rows, regions);
-fill(connection, "accounts", rows, branches);
+            fill(connection, "accounts", rows, branches);
         }
     }
 

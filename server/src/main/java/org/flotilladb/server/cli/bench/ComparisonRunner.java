@@ -22,7 +22,7 @@ public final class ComparisonRunner {
     private static final double QUIET_SHARE = 0.1;
 
     private final BenchmarkRunner.Options options;
-private final int againstRows;
+    private final int againstRows;
 
     /**
      * @param options their warm-up is the longest one for each measurement. Their Regions apply to the first database only
@@ -61,8 +61,7 @@ private final int againstRows;
 
     private LoadRunner load(ConnectionSource source, Connection connection, int rows, int regions) throws SQLException {
         BenchmarkSchema.load(connection, EnumSet.copyOf(options.workloads()), rows, options.branches(), regions);
-        BenchmarkWorkload.Size size =
-                new BenchmarkWorkload.Size(rows, options.branches(), new AtomicLong(rows));
+        BenchmarkWorkload.Size size = new BenchmarkWorkload.Size(rows, options.branches(), new AtomicLong(rows));
         // New connections need a moment, for example to prepare their statements.
         return new LoadRunner(
                 source,

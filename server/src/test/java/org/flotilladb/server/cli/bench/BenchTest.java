@@ -57,7 +57,7 @@ class BenchTest {
                             () -> DriverManager.getConnection(URL),
                             new PrintStream(out, true, StandardCharsets.UTF_8));
             String table = out.toString(StandardCharsets.UTF_8);
-assertTrue(table.contains("200 rows in 4 Regions, compared with 100 rows"), table);
+            assertTrue(table.contains("200 rows in 4 Regions, compared with 100 rows"), table);
             assertEquals(
                     2,
                     table.lines()
