@@ -2,7 +2,6 @@ package org.flotilladb.testkit.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToLongFunction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
@@ -140,8 +139,11 @@ final class SimClient {
         return sessions.get(0);
     }
 
-    static long sum(List<SimClient> clients, ToLongFunction<SimClient> counter) {
-        return clients.stream().mapToLong(counter).sum();
+    static SimulationReport.Protocols commitsByProtocol(List<SimClient> clients) {
+        return new SimulationReport.Protocols(
+                clients.stream().mapToLong(SimClient::onePhaseCommits).sum(),
+                clients.stream().mapToLong(SimClient::twoPhaseCommits).sum(),
+                clients.stream().mapToLong(SimClient::asyncCommits).sum());
     }
 
     long onePhaseCommits() {

@@ -18,9 +18,7 @@ public record SimulationReport(
         boolean faulty,
         double virtualSeconds,
         long commits,
-        long onePhaseCommits,
-        long twoPhaseCommits,
-        long asyncCommits,
+        Protocols protocols,
         long refused,
         long unknown,
         long snapshotsChecked,
@@ -31,6 +29,9 @@ public record SimulationReport(
         Map<String, Long> faults) {
 
     private static final long MIN_COMMITS = 100;
+
+    /** The number of commits with each protocol. */
+    public record Protocols(long onePhase, long twoPhase, long async) {}
 
     /** Whether the run had enough commits, elections and crashes to count as a test of faults. */
     public boolean counts() {
@@ -49,9 +50,9 @@ public record SimulationReport(
                 virtualSeconds,
                 regions,
                 commits,
-                onePhaseCommits,
-                twoPhaseCommits,
-                asyncCommits,
+                protocols.onePhase,
+                protocols.twoPhase,
+                protocols.async,
                 refused,
                 unknown,
                 snapshotsChecked,

@@ -236,6 +236,14 @@ class AsyncCommitLocksTest {
     }
 
     @Test
+    void fenceWaitsForUndecidedTransaction() {
+        prewrite("a");
+        assertThrows(CompletionException.class, () -> cluster.done(other.raiseFence(bytes("a"), TTL_MS / 5)));
+        assertEquals(0, prewrite("z").getErrorsCount());
+        assertBoth("new");
+    }
+
+    @Test
     void readThatDoesNotRaiseMaxTsIsDetected() {
         cluster.clientBug = "async-missing-not-pushed";
         assertThrows(AssertionError.class, () -> readIgnoresLockWhileAnotherIsMissingAndTheCommitIsAboveIt("a"));

@@ -167,8 +167,8 @@ class SimulationTest {
             run++;
             counted += report.counts() ? 1 : 0;
             commits += report.commits();
-            asyncCommits += report.asyncCommits();
-            twoPhaseCommits += report.twoPhaseCommits();
+            asyncCommits += report.protocols().async();
+            twoPhaseCommits += report.protocols().twoPhase();
             elections += report.elections();
             report.faults().forEach((kind, count) -> faults.merge(kind, count, Long::sum));
         }

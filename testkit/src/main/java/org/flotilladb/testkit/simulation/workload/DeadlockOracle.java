@@ -178,7 +178,7 @@ public final class DeadlockOracle {
             Locker holder = cycle.get((i + 1) % cycle.size());
             Wait wait = null;
             for (Wait each : cycle.get(i).waits) {
-                wait = each.row == null || holder.locked.contains(each.row) ? each : wait;
+                wait = each.row == null || mayHold(holder, each.row) ? each : wait;
             }
             if (wait == null) {
                 return cycle.get(i).transaction.startTs() + " does not wait for the next one";
@@ -188,6 +188,12 @@ public final class DeadlockOracle {
         }
         // During faults, a late or repeated request can recreate a wait that the client has given up.
         return noFaultsSinceNs <= fromNs && fromNs > untilNs ? "they never waited at the same time" : null;
+    }
+
+    /** During faults, a leader may have granted a lock whose response has not arrived. */
+    private boolean mayHold(Locker locker, String row) {
+        return locker.locked.contains(row)
+                || (locker.isWaiting() && locker.last().row.equals(row) && locker.last().sinceNs < noFaultsSinceNs);
     }
 
     /** @param failure null if the transaction is committed */

@@ -24,6 +24,7 @@ import org.flotilladb.testkit.simulation.workload.SimHistory.Op;
  */
 public final class SimSession {
     private static final long LOCK_WAIT_MS = 800;
+    private static final long COMMIT_DELAY_NS = 200_000_000L;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
@@ -445,7 +446,24 @@ public final class SimSession {
             op.fence = fence;
             op.fenceVersion = stands.number();
             t.plans(WorkloadKeys.bytes(WorkloadKeys.branch(at)));
-            return transfer(t, op, at, random.nextInt(2) == 0 ? at : branch());
+            return transfer(t, op, at, random.nextInt(2) == 0 ? at : branch()).thenCompose(done -> delayCommit(op, at));
+        });
+    }
+
+    /** Locks a row that a transfer writes in another branch for a while, so that a fence can meet its other locks. */
+    private CompletableFuture<Void> delayCommit(Op op, int at) {
+        String fenced = WorkloadKeys.branch(at);
+        String row = op.deltas.keySet().stream()
+                .filter(key -> !key.startsWith(fenced))
+                .findFirst()
+                .orElse(null);
+        if (row == null) {
+            return DONE;
+        }
+        Transaction holder = client.begin(true);
+        return holder.lock(WorkloadKeys.bytes(row), 0).handle((value, failure) -> {
+            node.schedule(COMMIT_DELAY_NS, holder::rollback);
+            return null;
         });
     }
 
