@@ -17,7 +17,7 @@ import org.flotilladb.region.runtime.LocalNode;
  */
 public final class DeferredCommit {
     /** Without a next commit, the requests leave after once or twice this time. */
-    private static final long DELAY_NS = 1_000_000L;
+    private static final long DELAY_NS = 5_000_000L;
 
     private final ClientEnvironment environment;
     private final AtomicReference<Requests> deferred = new AtomicReference<>();
