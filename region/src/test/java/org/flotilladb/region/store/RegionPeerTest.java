@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -53,10 +54,13 @@ import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
+import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.command.CommandExecutor;
 import org.flotilladb.region.store.command.LocalReader;
+import org.flotilladb.region.store.command.NewestReader;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
@@ -124,6 +128,25 @@ class RegionPeerTest {
                 2, peer.region().getEpoch().toBuilder().setConfVersion(0).build());
         assertTrue(requestSplit().get(0).getError().hasBusy());
         split();
+    }
+
+    @Test
+    void statementReadsNoRowsAfterItsPeerWasRemoved() {
+        serve();
+        reader.add(peer);
+        write(200);
+        settle();
+        NewestReader newest =
+                new NewestReader(reader, data, new StoreCounters(), wanting -> {}, (of, version, e) -> {}, "");
+        try (NewestRows rows = newest.open(KEY, false)) {
+            assertArrayEquals(VALUE, rows.get(KEY).value());
+            // A notice of the removal deletes the rows without an applied entry.
+            KvBatch batch = data.batch();
+            peer.remove(REGION, 0, 0, batch);
+            RegionData.delete(batch, REGION);
+            data.write(batch);
+            assertSame(Page.NOT_SERVED, rows.scan(KEY, null, false, 10, 1000));
+        }
     }
 
     private static final class TestClock implements Clock {

@@ -72,7 +72,7 @@ public final class ReplicaReads {
     private volatile Heard heard;
     /** The last entry whose effect is visible to new storage snapshots. */
     private volatile long visibleIndex;
-    /** Even while all applied effects are visible, odd while entries are being applied. */
+    /** Rises with each change of the rows. Odd while entries are being applied. Only the loop writes it. */
     private volatile long changes;
 
     private long installs;
@@ -187,6 +187,9 @@ public final class ReplicaReads {
     /** Withdraws the published state before rows are replaced or deleted. Waiting reads fail. */
     void stop() {
         installs++;
+        // A statement that has no storage snapshot yet must not take one of the other rows.
+        long now = changes;
+        changes = now + 2;
         serving = Serving.NONE;
         rows = null;
         heard = null;
