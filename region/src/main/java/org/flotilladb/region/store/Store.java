@@ -577,12 +577,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             return;
         }
         loop.submit(() -> {
-            if (stop.isRunning()) {
-                // Commits that wait for the running fsync, or for the next one, still receive a response.
-                for (int batches = 0; batches < 2 && stop.isRunning(); batches++) {
-                    syncer.syncNow();
-                    round();
-                }
+            // Commits that wait for the running fsync, or for the next one, still receive a response.
+            for (int batches = 0; batches < 2 && stop.isRunning(); batches++) {
+                syncer.syncNow();
+                round();
             }
         });
         loop.submit(() -> {

@@ -71,7 +71,7 @@ class RaftGroupTest {
             followed.add(
                     new PeerStatus(followed.size() + 1, null, false, match, match + 1, false, snapshot, true, 0, ""));
         }
-        assertEquals(unneeded, RaftGroup.unneeded(followed, 1000, 100));
+        assertEquals(unneeded, TruncationIndex.unneeded(followed, 1000, 100));
     }
 
     /** Runs rounds until the group has nothing to do, and returns the messages that it sent. */
