@@ -113,6 +113,10 @@ class UnavailableClusterTest {
         assertEquals(
                 "flotilla: Not ready: no answer from " + addresses.get(2) + " (connection refused).\n", stopped.err());
         CapturedMain incomplete = awaitReadiness(first, 1);
+        // If the stopped node has led the Placement Driver, the next leader first waits for heartbeats.
+        while (!incomplete.err().contains(addresses.get(2))) {
+            incomplete = awaitReadiness(first, 1);
+        }
         assertEquals("", incomplete.out());
         assertContains(incomplete.err(), "flotilla: Not ready: ", addresses.get(2));
         start(2);

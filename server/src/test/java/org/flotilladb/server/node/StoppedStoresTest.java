@@ -104,7 +104,8 @@ class StoppedStoresTest {
                     throw new OutOfMemoryError("for a log's line");
                 }
             };
-            assertThrows(SQLException.class, () -> execute(session, "INSERT INTO T VALUES (1)"));
+            // The fence of this statement needs the log, which a commit in memory does not.
+            assertThrows(SQLException.class, () -> execute(session, "ALTER TABLE T ADD N INT"));
             TransactionMode mode = new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, 0);
             assertThrows(KeySpaceException.class, () -> keySpace.begin(mode));
         }

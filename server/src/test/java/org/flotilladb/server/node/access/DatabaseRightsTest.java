@@ -10,6 +10,7 @@ import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
@@ -17,7 +18,7 @@ import org.flotilladb.server.node.EmbeddedNodes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Scans with programs or references read only the keys of the user's database. */
+/** Scans with programs or references, and async commits, use only the keys of the user's database. */
 @Timeout(60)
 class DatabaseRightsTest {
     private static final ByteString FOREIGN = ByteString.copyFromUtf8("other");
@@ -33,6 +34,23 @@ class DatabaseRightsTest {
         assertTrue(permits(rights, scan(own).setReferences(references(own))));
         assertFalse(permits(rights, scan(own).setReferences(references(FOREIGN))));
         assertFalse(permits(rights, scan(own).setReferences(references(ByteString.EMPTY))));
+    }
+
+    @Test
+    void asyncCommitNamesOnlyKeysOfTheDatabase() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", users);
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+        assertTrue(permits(rights, asyncPrewrite(own, own.concat(FOREIGN))));
+        assertFalse(permits(rights, asyncPrewrite(own, FOREIGN)));
+    }
+
+    private static RegionRequest.Builder asyncPrewrite(ByteString primary, ByteString secondary) {
+        return RegionRequest.newBuilder()
+                .setPrewrite(PrewriteRequest.newBuilder()
+                        .setAsyncCommit(true)
+                        .setPrimary(primary)
+                        .addSecondaries(secondary));
     }
 
     private static DatabaseUsers usersOfNewDatabase() throws Exception {
