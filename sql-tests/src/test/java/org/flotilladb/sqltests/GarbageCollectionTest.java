@@ -43,7 +43,10 @@ class GarbageCollectionTest {
                 }
             }
             String safePoint = "SELECT SETTING_VALUE FROM FLOTILLA.PLACEMENT WHERE SETTING_NAME = 'safe_point'";
-            assertTrue(value(connection, safePoint).startsWith("20"), "the safe point is a time");
+            // A database in memory removes the versions before its first safe point.
+            while (!value(connection, safePoint).startsWith("20")) {
+                update(connection, 10);
+            }
         }
     }
 

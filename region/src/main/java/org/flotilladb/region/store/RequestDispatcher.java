@@ -154,7 +154,7 @@ final class RequestDispatcher {
             if (peer.serving()) {
                 peer.load().requested(request);
             }
-            peer.admission.handle(new PendingCommand(request, answer, arrivedNs));
+            peer.admission.handle(new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
             touch.accept(peer);
         });
     }

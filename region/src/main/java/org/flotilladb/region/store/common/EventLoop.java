@@ -1,5 +1,7 @@
 package org.flotilladb.region.store.common;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +20,12 @@ import org.flotilladb.region.runtime.StorageException;
  */
 public final class EventLoop {
     private static final int MAX_BATCH = 4096;
-    private static final int MAX_SPINS = 500;
+    private static final int MAX_SPINS = 200;
+    private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
+
+    /** Whether a thread is sending responses. It then runs no loop, which would delay the others and deepen its stack. */
+    private static final ThreadLocal<boolean[]> DELIVERS = ThreadLocal.withInitial(() -> new boolean[1]);
+
     private static final RuntimeException NO_MEMORY = new IllegalStateException("out of memory");
 
     private final Scheduler scheduler;
@@ -34,6 +41,17 @@ public final class EventLoop {
     private volatile boolean closed;
     private boolean callerTakesTask;
     private Runnable callerTask;
+    private Response firstResponse;
+    private Response lastResponse;
+
+    private static final class Response {
+        private final Runnable send;
+        private Response next;
+
+        Response(Runnable send) {
+            this.send = send;
+        }
+    }
 
     /** @param failed is notified when an input fails: the storage, an invariant, or an unexpected exception */
     public EventLoop(Scheduler scheduler, boolean callerRuns, Runnable round, Consumer<RuntimeException> failed) {
@@ -59,7 +77,7 @@ public final class EventLoop {
     }
 
     private void submit(Runnable input, boolean takesTask) {
-        if (callerRuns && acquire()) {
+        if (callerRuns && !DELIVERS.get()[0] && acquire()) {
             runAsCaller(input, takesTask);
             return;
         }
@@ -101,14 +119,61 @@ public final class EventLoop {
             task = callerTask;
             callerTask = null;
             callerTakesTask = false;
-            runner.set(null);
-            if (!queue.isEmpty()) {
-                wake();
-            }
+            release(true);
         }
         if (task != null) {
             task.run();
         }
+    }
+
+    /** @param leaves whether this thread runs no further batch */
+    private void release(boolean leaves) {
+        Response first = firstResponse;
+        firstResponse = null;
+        lastResponse = null;
+        runner.set(null);
+        if (leaves && !queue.isEmpty()) {
+            wake();
+        }
+        if (first != null) {
+            deliver(first);
+        }
+    }
+
+    private static void deliver(Response first) {
+        boolean[] delivers = DELIVERS.get();
+        boolean before = delivers[0];
+        delivers[0] = true;
+        try {
+            for (Response each = first; each != null; each = each.next) {
+                try {
+                    each.send.run();
+                } catch (RuntimeException | VirtualMachineError e) {
+                    // The other clients must still receive their responses.
+                    LOG.error("Sending a response failed", e);
+                }
+            }
+        } finally {
+            delivers[0] = before;
+        }
+    }
+
+    /**
+     * Sends a response. In the loop, it leaves with the others of its batch after the loop is released: a woken client often
+     * takes the processor of this thread, and would then find the loop occupied.
+     */
+    public void respond(Runnable send) {
+        if (runner.get() != Thread.currentThread()) {
+            send.run();
+            return;
+        }
+        Response response = new Response(send);
+        if (lastResponse == null) {
+            firstResponse = response;
+        } else {
+            lastResponse.next = response;
+        }
+        lastResponse = response;
     }
 
     /**
@@ -143,11 +208,8 @@ public final class EventLoop {
                 runBatch();
                 ended = true;
             } finally {
-                runner.set(null);
-                if (!ended && !queue.isEmpty()) {
-                    // The remaining inputs must still run: they report to their callers that the Store has stopped.
-                    wake();
-                }
+                // After a failure the remaining inputs must still run: they report to their callers that the Store has stopped.
+release(!ended);
             }
         }
     }
