@@ -1,8 +1,10 @@
 package org.flotilladb.region.client;
 
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongUnaryOperator;
 import org.flotilladb.proto.AnnounceRequest;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -53,13 +55,27 @@ final class OpenTransactions {
         return (TreeSet<Long>) stripes[(int) ((startTs >>> 18 ^ startTs) % STRIPES)];
     }
 
-    /** Called before a transaction requests its start timestamp. {@link #requestEnds} must follow after {@link #begins}. */
-    void requestBegins() {
+    /**
+     * Requests a timestamp for a transaction, which counts as open in the meantime.
+     *
+     * @param register calls {@link #begins} if the timestamp starts the transaction, and returns the result
+     */
+    CompletableFuture<Long> request(LongUnaryOperator register) {
         requesting.incrementAndGet();
+        CompletableFuture<Long> registered = placement.timestamp().thenApply(register::applyAsLong);
+        var unused = registered.whenComplete((ts, failure) -> requesting.decrementAndGet());
+        return registered;
     }
 
-    void requestEnds() {
-        requesting.decrementAndGet();
+    /** Like {@link #request}, but returns -1 if the timestamp needs a wait. */
+    long tryRequest(LongUnaryOperator register) {
+        requesting.incrementAndGet();
+        try {
+            long ts = placement.tryTimestamp();
+            return ts <= 0 ? -1 : register.applyAsLong(ts);
+        } finally {
+            requesting.decrementAndGet();
+        }
     }
 
     /** See {@link TransactionClient#oldestReadTs}. */

@@ -178,13 +178,7 @@ public final class Transaction {
             requestedBy = statementNumber;
         }
         // Not under the monitor: the call may run the Store's event loop on this thread.
-        client.open().requestBegins();
-        try {
-            long ts = regions.placement().tryTimestamp();
-            return ts <= 0 ? -1 : useReadTs(ts, requestedBy);
-        } finally {
-            client.open().requestEnds();
-        }
+        return client.open().tryRequest(fresh -> useReadTs(fresh, requestedBy));
     }
 
     private synchronized void useReadTs(long ts) {
@@ -252,12 +246,7 @@ public final class Transaction {
         synchronized (this) {
             requestedBy = statementNumber;
         }
-        client.open().requestBegins();
-        CompletableFuture<Long> used =
-                regions.placement().timestamp().thenApply(fresh -> useReadTs(fresh, requestedBy));
-
-        var unused = used.whenComplete((fresh, failure) -> client.open().requestEnds());
-        return used;
+        return client.open().request(fresh -> useReadTs(fresh, requestedBy));
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------

@@ -339,6 +339,11 @@ public final class RaftGroup {
         return ready.mustSync();
     }
 
+    /** The number of entries that this round writes. */
+    public int newEntries() {
+        return ready.entries().size();
+    }
+
     /** The snapshot that replaces the log and the data in this round, or null. */
     public Snapshot installing() {
         return ready.snapshot();

@@ -17,15 +17,23 @@ final class LogSyncer {
      */
     private static final int MAX_SYNC_TICKS = 3;
 
+    /** A Store is under load while its batches have more entries on average. */
+    private static final double BUSY_ENTRIES = 1.5;
+
+    private static final int MAX_COUNTED_ENTRIES = 8;
+    private static final int MEAN_PARTS = 16;
+
     private final StoreResources resources;
     private final CommitSettings settings;
     private final EventLoop loop;
     private final SyncTimes times;
 
     private long written;
+    private long writtenAtTick;
     private long requested;
     private long synced;
     private int syncTicks;
+    private double meanEntries;
 
     /** The first failed fsync. A later one may report success although the data is lost. Guarded by this. */
     private StorageException failure;
@@ -61,9 +69,12 @@ final class LogSyncer {
      *
      * @param later whether the fsync may wait for {@link #start}
      */
-    void writeDurably(LogBatch batch, boolean later) {
+    void writeDurably(LogBatch batch, int entries, boolean later) {
         written++;
-        if (later && settings.syncThreads() != null) {
+        meanEntries += (Math.min(entries, MAX_COUNTED_ENTRIES) - meanEntries) / MEAN_PARTS;
+        boolean staysInLoop = settings.savesSwitches() && meanEntries > BUSY_ENTRIES;
+        loop.excludeCallers(staysInLoop);
+        if (later && !staysInLoop && settings.syncThreads() != null) {
             write(batch);
         } else {
             measured(() -> resources.logs().write(batch, true));
@@ -110,6 +121,11 @@ final class LogSyncer {
     }
 
     void tick() {
+        if (written == writtenAtTick) {
+            meanEntries = 0;
+            loop.excludeCallers(false);
+        }
+        writtenAtTick = written;
         if (isSyncing() && ++syncTicks > MAX_SYNC_TICKS) {
             syncNow();
         }

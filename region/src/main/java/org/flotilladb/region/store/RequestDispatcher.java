@@ -154,9 +154,21 @@ final class RequestDispatcher {
             if (peer.serving()) {
                 peer.load().requested(request);
             }
-            peer.admission.handle(new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
+            peer.admission.handle(
+                    new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
             touch.accept(peer);
         });
+    }
+
+    /** Executes an instruction of the Placement Driver. The driver sees the result in a later Region heartbeat. */
+    void carryOut(RegionRequest instruction) {
+        region(
+                instruction,
+                response -> LOG.debug(
+                        "Instruction {} of the Placement Driver for Region {}: {}",
+                        instruction.getCommandCase(),
+                        instruction.getContext().getRegionId(),
+                        response.hasError() ? response.getError().getMessage() : "done"));
     }
 
     private boolean answersDirectly(RegionRequest request, Consumer<RegionResponse> answer) {

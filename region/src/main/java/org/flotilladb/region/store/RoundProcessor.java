@@ -82,8 +82,17 @@ final class RoundProcessor {
         touched.clear();
     }
 
+    /** @param isLast whether the Store closes. Commits that wait for the running fsync, or for the next one, still end */
+    void run(boolean isLast) {
+        for (int batches = 0; isLast && batches < 2; batches++) {
+            syncer.syncNow();
+            run();
+        }
+        run();
+    }
+
     /** Runs one round. Publishes the leases at its end. */
-    void run() {
+    private void run() {
         if (syncer.isSyncing() && !hasWorkDuringSync()) {
             // The end of the fsync starts a round. New entries wait for it, so that they share a batch and a message.
             return;
@@ -150,11 +159,13 @@ final class RoundProcessor {
         publishReads(ready);
         LogBatch batch = resources.logs().batch();
         boolean sync = false;
+        int entries = 0;
         boolean later = true;
         boolean applies = false;
         for (RaftGroup group : ready) {
             if (group.collect(batch, messages::send)) {
                 sync = true;
+                entries += group.newEntries();
                 later &= group.maySyncLater();
             }
             applies |= group.hasUnapplied();
@@ -163,7 +174,12 @@ final class RoundProcessor {
         placement.beginInstall(ready);
         regions.intake().begin(ready);
         if (!batch.isEmpty()) {
-            write(batch, sync, later);
+            if (sync) {
+                syncer.writeDurably(batch, entries, later);
+            } else {
+                syncer.write(batch);
+            }
+            resources.counters().round();
         }
         syncer.start(applies);
         ApplyBatch effects = new ApplyBatch(resources.data());
@@ -182,15 +198,6 @@ final class RoundProcessor {
             group.finish();
         }
         return true;
-    }
-
-    private void write(LogBatch batch, boolean sync, boolean later) {
-        if (sync) {
-            syncer.writeDurably(batch, later);
-        } else {
-            syncer.write(batch);
-        }
-        resources.counters().round();
     }
 
     /**

@@ -237,12 +237,16 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     private void round() {
+        round(false);
+    }
+
+    private void round(boolean isLast) {
         if (!stop.isRunning()) {
             rounds.clear();
             return;
         }
         try {
-            rounds.run();
+            rounds.run(isLast);
         } catch (StorageException | RaftInvariantException e) {
             stop.fail(e);
         } catch (RuntimeException e) {
@@ -451,15 +455,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 * (BEAT_EVERY_TICKS * settings.groups().tickNs() / 1_000_000L);
     }
 
-    /** Executes an instruction of the Placement Driver. The driver sees the result in a later Region heartbeat. */
     private void carryOut(RegionRequest instruction) {
-        requests.region(
-                instruction,
-                response -> LOG.debug(
-                        "Instruction {} of the Placement Driver for Region {}: {}",
-                        instruction.getCommandCase(),
-                        instruction.getContext().getRegionId(),
-                        response.hasError() ? response.getError().getMessage() : "done"));
+        requests.carryOut(instruction);
     }
 
     private void clusterKnown(KnownCluster now) {
@@ -576,13 +573,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         if (stop.isClosed()) {
             return;
         }
-        loop.submit(() -> {
-            // Commits that wait for the running fsync, or for the next one, still receive a response.
-            for (int batches = 0; batches < 2 && stop.isRunning(); batches++) {
-                syncer.syncNow();
-                round();
-            }
-        });
+        loop.submit(() -> round(true));
         loop.submit(() -> {
             if (!stop.isClosed()) {
                 stop.close();

@@ -39,7 +39,7 @@ class LogSyncTest {
 
     @Test
     void commitIsNeitherAnsweredNorVisibleBeforeItsFsync() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         Transaction writer = client.begin(true);
         Transaction earlier = client.begin(false);
         result(earlier.get(bytes("other")));
@@ -56,7 +56,7 @@ class LogSyncTest {
 
     @Test
     void loopGrantsLocksDuringAnFsync() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         CompletableFuture<Void> commit = write("a");
         assertNull(result(client.begin(true).lock(bytes("b"), 1000)));
         assertFalse(commit.isDone());
@@ -64,7 +64,7 @@ class LogSyncTest {
 
     @Test
     void commitsThatArriveDuringAnFsyncShareTheNextOne() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         long before = disk.syncCount();
         List<CompletableFuture<Void>> commits = List.of(write("a"), write("b"), write("c"), write("d"));
         syncs.runAll();
@@ -74,12 +74,30 @@ class LogSyncTest {
 
     @Test
     void nextFsyncIsRequestedBeforeTheLastCommitsAreAnswered() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         CompletableFuture<Integer> requested = write("a").thenApply(done -> syncs.ready.size());
         CompletableFuture<Void> second = write("b");
         syncs.ready.remove().run();
         assertEquals(1, result(requested));
         assertFalse(second.isDone());
+    }
+
+    @Test
+    void busyStoreWithFewProcessorsSyncsInItsLoopUntilItIsIdle() {
+        open(CommitSettings.syncedBy(syncs, 2));
+        for (int round = 0; round < 20; round++) {
+            List.of("a", "b", "c", "d", "e", "f").forEach(this::write);
+            syncs.runAll();
+            tasks.runAll();
+        }
+        result(write("g"));
+
+        tasks.runTimers();
+        tasks.runTimers();
+        syncs.runAll();
+        CompletableFuture<Void> commit = write("h");
+        tasks.runAll();
+        assertFalse(commit.isDone());
     }
 
     @Test
@@ -93,7 +111,7 @@ class LogSyncTest {
 
     @Test
     void loopWaitsForTheDiskWhenAnFsyncDoesNotEnd() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         CompletableFuture<Void> commit = write("a");
         for (int tick = 0; tick < 10; tick++) {
             tasks.runTimers();
@@ -103,7 +121,7 @@ class LogSyncTest {
 
     @Test
     void failedFsyncStopsTheStoreWithoutAcknowledgment() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         CompletableFuture<Void> commit = write("a");
         disk.failure = new StorageException(StorageException.Kind.IO, "the disk has failed");
         syncs.runAll();
@@ -114,7 +132,7 @@ class LogSyncTest {
 
     @Test
     void closingStoreAnswersCommitsThatWaitForTheirFsync() {
-        open(CommitSettings.syncedBy(syncs));
+        open(CommitSettings.syncedBy(syncs, 8));
         List<CompletableFuture<Void>> commits = List.of(write("a"), write("b"));
         store.close();
         commits.forEach(this::result);

@@ -142,7 +142,9 @@ final class EmbeddedDatabase {
 
     private CommitSettings commits() {
         if (addresses.size() > 1) {
-            return path == null ? CommitSettings.IN_LOOP : CommitSettings.syncedBy(syncs);
+            return path == null
+                    ? CommitSettings.IN_LOOP
+                    : CommitSettings.syncedBy(syncs, Runtime.getRuntime().availableProcessors());
         }
         return path == null ? CommitSettings.inMemory(this::oldestReadTs) : CommitSettings.syncedByCallerOr(syncs);
     }

@@ -179,7 +179,8 @@ public final class ServerNode implements AutoCloseable {
             DiskQuota disk = new DiskQuota(directory, limits.diskBytes());
             store = new Store(
                     StoreSettings.of(nodeId, peers, GroupSettings.DEFAULT, true)
-                            .withCommits(CommitSettings.syncedBy(syncs))
+                            .withCommits(CommitSettings.syncedBy(
+                                    syncs, Runtime.getRuntime().availableProcessors()))
                             .withBackground(background)
                             .withRowPrograms(SqlRowProgram::load)
                             .withFoundingByAll()

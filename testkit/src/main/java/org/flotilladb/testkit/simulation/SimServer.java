@@ -33,6 +33,7 @@ final class SimServer {
     private static final long RESERVE_BYTES = 2;
 
     private final SimWorld world;
+    private final boolean isScripted;
     private final int id;
     private final String address;
     private final SimLogStore logs;
@@ -66,8 +67,10 @@ final class SimServer {
             int id,
             String address,
             boolean initialMember,
-            Supplier<KvStore> memory,
+            SimulationSettings simulation,
             RandomSource random) {
+        Supplier<KvStore> memory = simulation.memory();
+        this.isScripted = simulation.isScripted();
         this.initialMember = initialMember;
         this.world = world;
         this.id = id;
@@ -166,14 +169,11 @@ final class SimServer {
     }
 
     private void open(RandomSource life, FailPoints failPoints) {
+        CommitSettings commits = isScripted ? CommitSettings.IN_LOOP : SimSyncThreads.draw(node, life.fork("syncs"));
         Store opened;
         try {
             opened = new Store(
-                    settings(failPoints)
-                            .withCommits(
-                                    world.isScripted()
-                                            ? CommitSettings.IN_LOOP
-                                            : SimSyncThreads.draw(node, life.fork("syncs"))),
+                    settings(failPoints).withCommits(commits),
                     node,
                     node,
                     life.fork("store"),

@@ -26,7 +26,7 @@ final class SimSyncThreads implements Scheduler {
         return switch (random.nextInt(4)) {
             case 0 -> CommitSettings.IN_LOOP;
             case 1 -> CommitSettings.syncedByCallerOr(new SimSyncThreads(node, random));
-            default -> CommitSettings.syncedBy(new SimSyncThreads(node, random));
+            default -> CommitSettings.syncedBy(new SimSyncThreads(node, random), 1 + random.nextInt(4));
         };
     }
 

@@ -72,7 +72,7 @@ final class SimWorld {
     private final List<SimClient> clients = new ArrayList<>();
     private final TreeSet<FaultKind> kinds;
     private final boolean callerRuns;
-    private final boolean scripted;
+
     private final LogSettings logs;
     private final long maxLogEntries;
     private final HibernationSettings rest;
@@ -109,7 +109,7 @@ final class SimWorld {
         callerRuns = character.nextInt(2) == 0;
         boolean shortLogs = character.nextInt(2) == 0;
         boolean veryShortLogs = shortLogs && random.fork("log").nextInt(2) == 0;
-        scripted = settings.faults() != null && settings.faults().isEmpty();
+        boolean scripted = settings.isScripted();
         RandomSource bytes = random.fork("log bytes");
         RandomSource memory = random.fork("log memory");
         logs = new LogSettings(
@@ -139,8 +139,8 @@ final class SimWorld {
             addresses.add(address(i));
         }
         for (int i = 1; i <= nodes; i++) {
-            SimServer server = new SimServer(
-                    this, i, address(i), i <= initialMembers, settings.memory(), random.fork("server " + i));
+            SimServer server =
+                    new SimServer(this, i, address(i), i <= initialMembers, settings, random.fork("server " + i));
             server.logs().defect(settings.defect());
             servers.add(server);
         }
@@ -232,11 +232,6 @@ final class SimWorld {
 
     GroupSettings groupSettings() {
         return new GroupSettings(50 * MS, 10, 2, 500 * MS, 0.05, 5 * MS, rest);
-    }
-
-    /** Whether a test controls all faults of this world. */
-    boolean isScripted() {
-        return scripted;
     }
 
     boolean callerRuns() {

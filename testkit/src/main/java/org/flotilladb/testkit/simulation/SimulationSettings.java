@@ -92,6 +92,11 @@ public record SimulationSettings(
         return new SimulationSettings(seed, workMs, faults, bugs, defect, trace, memory, moving, obedient, retentionMs);
     }
 
+    /** Whether a test controls all faults. */
+    boolean isScripted() {
+        return faults != null && faults.isEmpty();
+    }
+
     /** The same settings with another retention time. */
     public SimulationSettings withRetentionMs(long virtualMs) {
         return new SimulationSettings(seed, workMs, faults, bugs, defect, trace, memory, moving, directed, virtualMs);

@@ -8,23 +8,28 @@ import org.flotilladb.region.runtime.Scheduler;
  *
  * @param syncThreads run the fsync of the log while the loop continues; null: the loop waits for each fsync
  * @param callerSyncs whether a thread that has run the loop for its own request may also run the fsync
+ * @param savesSwitches whether, under load, one thread runs the loop and its fsyncs
  * @param oldestReadTs only for a Store that writes no log entries for rows, otherwise null: see {@link #inMemory}
  */
-public record CommitSettings(Scheduler syncThreads, boolean callerSyncs, LongSupplier oldestReadTs) {
+public record CommitSettings(
+        Scheduler syncThreads, boolean callerSyncs, boolean savesSwitches, LongSupplier oldestReadTs) {
     /** One thread runs an fsync, while the other one applies and answers the entries of the fsync before. */
     public static final int SYNC_THREADS = 2;
 
     /** The loop waits for each fsync. */
-    public static final CommitSettings IN_LOOP = new CommitSettings(null, false, null);
+    public static final CommitSettings IN_LOOP = new CommitSettings(null, false, false, null);
+
+    /** With so few processors, a busy node has none left for an overlap. Thread switches and small batches only cost time. */
+    private static final int FEW_PROCESSORS = 2;
 
     /** For a Store whose requests arrive on network threads, or that has replicas to wait for. */
-    public static CommitSettings syncedBy(Scheduler syncThreads) {
-        return new CommitSettings(syncThreads, false, null);
+    public static CommitSettings syncedBy(Scheduler syncThreads, int processors) {
+        return new CommitSettings(syncThreads, false, processors <= FEW_PROCESSORS, null);
     }
 
     /** For the only Store of an embedded database. A single caller then commits without a thread switch. */
     public static CommitSettings syncedByCallerOr(Scheduler syncThreads) {
-        return new CommitSettings(syncThreads, true, null);
+        return new CommitSettings(syncThreads, true, false, null);
     }
 
     /**
@@ -35,7 +40,7 @@ public record CommitSettings(Scheduler syncThreads, boolean callerSyncs, LongSup
      *     {@link Long#MAX_VALUE} means that all later transactions see every commit so far
      */
     public static CommitSettings inMemory(LongSupplier oldestReadTs) {
-        return new CommitSettings(null, false, oldestReadTs);
+        return new CommitSettings(null, false, false, oldestReadTs);
     }
 
     /** Whether the Store writes rows without log entries. */

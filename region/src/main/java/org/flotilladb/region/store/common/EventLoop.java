@@ -1,7 +1,5 @@
 package org.flotilladb.region.store.common;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +10,8 @@ import java.util.function.Consumer;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs inputs in batches, each followed by a round. A submitting thread may run the loop itself when it is free, so
@@ -39,6 +39,7 @@ public final class EventLoop {
 
     private final AtomicBoolean woken = new AtomicBoolean();
     private volatile boolean closed;
+    private volatile boolean excludesCallers;
     private boolean callerTakesTask;
     private Runnable callerTask;
     private Response firstResponse;
@@ -61,6 +62,13 @@ public final class EventLoop {
         this.failed = failed;
     }
 
+    /** Sets whether only the scheduler runs the loop for now. Its batches are then larger. */
+    public void excludeCallers(boolean excludes) {
+        if (excludes != excludesCallers) {
+            excludesCallers = excludes;
+        }
+    }
+
     /** The number of inputs that wait. */
     public int queued() {
         return queued.get();
@@ -77,7 +85,7 @@ public final class EventLoop {
     }
 
     private void submit(Runnable input, boolean takesTask) {
-        if (callerRuns && !DELIVERS.get()[0] && acquire()) {
+        if (callerRuns && !excludesCallers && !DELIVERS.get()[0] && acquire()) {
             runAsCaller(input, takesTask);
             return;
         }
@@ -208,8 +216,9 @@ public final class EventLoop {
                 runBatch();
                 ended = true;
             } finally {
-                // After a failure the remaining inputs must still run: they report to their callers that the Store has stopped.
-release(!ended);
+                // After a failure the remaining inputs must still run: they report to their callers that the Store has
+                // stopped.
+                release(!ended);
             }
         }
     }
