@@ -43,6 +43,9 @@ final class LogSyncer {
         this.settings = resources.settings().commits();
         this.loop = loop;
         this.times = times;
+        if (settings.skipsLog()) {
+            loop.expectShortRounds();
+        }
     }
 
     /** The last batch that needs an fsync. */

@@ -213,6 +213,8 @@ public final class MemoryKvStore implements KvStore {
     /** A path from the root to an entry of a leaf. */
     private static final class TreeCursor implements KvCursor {
         private static final int MAX_DEPTH = 16;
+        private static final int FIRST_TOUCH_STEP = 4;
+        private static final int TOUCHED_ENTRIES = 16;
 
         private final Node[] path = new Node[MAX_DEPTH];
         private final int[] index = new int[MAX_DEPTH];
@@ -224,13 +226,34 @@ public final class MemoryKvStore implements KvStore {
         /** A leaf whose keys are all below the upper bound, or null. */
         private Node openLeaf;
 
+        private int steps;
+
+        /** Keeps the compiler from removing the reads of {@link #touchAhead}. */
+        @SuppressWarnings("UnusedVariable")
+        private int touched;
+
         TreeCursor(Node root, byte[] lower, byte[] upper) {
             this.root = root;
             this.lower = lower;
             this.upper = upper;
         }
 
+        /**
+         * Reads a byte of the next keys and values. They are scattered over the heap, and in one loop their cache misses
+         * overlap.
+         */
+        private void touchAhead(Node leaf, int from) {
+            int sum = 0;
+            for (int i = from; i < Math.min(leaf.size, from + TOUCHED_ENTRIES); i++) {
+                byte[] value = leaf.values[i];
+                sum += leaf.keys[i].length
+                        + (value.length == 0 ? 0 : value[value.length / 2] + value[value.length - 1]);
+            }
+            touched = sum;
+        }
+
         private void descend(byte[] key) {
+            steps = 0;
             Node node = root;
             depth = 0;
             while (!node.leaf()) {
@@ -277,7 +300,11 @@ public final class MemoryKvStore implements KvStore {
         public boolean next() {
             Node leaf = path[depth];
             if (++index[depth] >= leaf.size) {
+                steps = FIRST_TOUCH_STEP - 1;
                 return nextLeaf() && inBounds();
+            }
+            if (++steps % TOUCHED_ENTRIES == FIRST_TOUCH_STEP) {
+                touchAhead(leaf, index[depth]);
             }
             if (leaf != openLeaf && (upper == null || Arrays.compareUnsigned(leaf.keys[leaf.size - 1], upper) < 0)) {
                 openLeaf = leaf;

@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class EventLoop {
     private static final int MAX_BATCH = 4096;
     private static final int MAX_SPINS = 200;
+    private static final int MAX_YIELDS = 8;
     private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
 
     /** Whether a thread is sending responses. It then runs no loop, which would delay the others and deepen its stack. */
@@ -42,6 +43,7 @@ public final class EventLoop {
     private volatile boolean excludesCallers;
     private boolean callerTakesTask;
     private Runnable callerTask;
+    private int yields;
     private Response firstResponse;
     private Response lastResponse;
 
@@ -67,6 +69,14 @@ public final class EventLoop {
         if (excludes != excludesCallers) {
             excludesCallers = excludes;
         }
+    }
+
+    /**
+     * Lets submitting threads wait longer for the loop, because no round waits for a disk. If the loop stays occupied, its
+     * thread has lost the processor. Must be called before the first input.
+     */
+    public void expectShortRounds() {
+        yields = MAX_YIELDS;
     }
 
     /** The number of inputs that wait. */
@@ -104,7 +114,7 @@ public final class EventLoop {
     /** Most rounds take a few microseconds. To wait for such a round is cheaper than two thread switches. */
     private boolean acquire() {
         Thread caller = Thread.currentThread();
-        for (int spins = 0; spins < MAX_SPINS; spins++) {
+        for (int spins = 1; spins < MAX_SPINS * (1 + yields); spins++) {
             Thread other = runner.get();
             if (other == null && runner.compareAndSet(null, caller)) {
                 return true;
@@ -112,7 +122,11 @@ public final class EventLoop {
             if (other == caller) {
                 return false;
             }
-            Thread.onSpinWait();
+            if (spins % MAX_SPINS == 0) {
+                Thread.yield();
+            } else {
+                Thread.onSpinWait();
+            }
         }
         return false;
     }
