@@ -50,6 +50,24 @@ class LoopTest {
         assertEquals(0, loop.queued());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void responsesLeaveAfterTheRoundEvenIfOneFails(boolean callerRuns) {
+        EventLoop loop = loop(callerRuns);
+        OutOfMemoryError full = new OutOfMemoryError();
+        Runnable answering = () -> {
+            loop.respond(() -> {
+                throw full;
+            });
+            loop.respond(() -> done.add("response"));
+        };
+        assertSame(full, assertThrows(OutOfMemoryError.class, () -> {
+            loop.submit(answering);
+            runScheduled();
+        }));
+        assertEquals(List.of("round", "response"), done);
+    }
+
     private void runScheduled() {
         while (!scheduled.isEmpty()) {
             scheduled.poll().run();

@@ -10,8 +10,6 @@ import java.util.function.Consumer;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs inputs in batches, each followed by a round. A submitting thread may run the loop itself when it is free, so
@@ -22,7 +20,6 @@ public final class EventLoop {
     private static final int MAX_BATCH = 4096;
     private static final int MAX_SPINS = 200;
     private static final int MAX_YIELDS = 8;
-    private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
 
     /** Whether a thread is sending responses. It then runs no loop, which would delay the others and deepen its stack. */
     private static final ThreadLocal<boolean[]> DELIVERS = ThreadLocal.withInitial(() -> new boolean[1]);
@@ -157,12 +154,22 @@ public final class EventLoop {
         if (leaves && !queue.isEmpty()) {
             wake();
         }
-        if (first != null) {
-            deliver(first);
+        Throwable failure = first == null ? null : deliver(first);
+        if (failure != null) {
+            if (!queue.isEmpty()) {
+                wake();
+            }
+            // The lost response may be that of the caller, which would otherwise wait for it without a timeout.
+            if (failure instanceof VirtualMachineError error) {
+                throw error;
+            }
+            throw (RuntimeException) failure;
         }
     }
 
-    private static void deliver(Response first) {
+    /** Returns the first failure, or null. The other clients still receive their responses. */
+    private static Throwable deliver(Response first) {
+        Throwable failure = null;
         boolean[] delivers = DELIVERS.get();
         boolean before = delivers[0];
         delivers[0] = true;
@@ -171,13 +178,13 @@ public final class EventLoop {
                 try {
                     each.send.run();
                 } catch (RuntimeException | VirtualMachineError e) {
-                    // The other clients must still receive their responses.
-                    LOG.error("Sending a response failed", e);
+                    failure = failure == null ? e : failure;
                 }
             }
         } finally {
             delivers[0] = before;
         }
+        return failure;
     }
 
     /**
