@@ -298,6 +298,11 @@ public final class RaftGroup {
         return node.commitIndex() > applied;
     }
 
+    /** Whether this peer was removed. The Store closes it at the end of the round. */
+    public boolean isRemoved() {
+        return machine.removed();
+    }
+
     /** Whether every entry of the log is applied and visible. */
     public boolean isAllApplied() {
         return ready == null && node.lastIndex() == applied;

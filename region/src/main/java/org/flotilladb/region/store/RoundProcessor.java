@@ -116,11 +116,11 @@ final class RoundProcessor {
 
     private boolean hasWorkDuringSync() {
         for (RaftGroup group : touched.values()) {
-            if (group.hasUnapplied()) {
+            if (group.hasUnapplied() || group.isRemoved()) {
                 return true;
             }
         }
-        return syncer.synced() > released;
+        return syncer.synced() > released || regions.hasLeaving();
     }
 
     /** Sends the messages whose fsync has ended. The groups may then have entries to commit or apply. */

@@ -26,6 +26,8 @@ class ListHistoryTest {
     private static final List<ConsistencyLevel> LEVELS =
             List.of(ConsistencyLevel.READ_COMMITTED, ConsistencyLevel.SNAPSHOT, ConsistencyLevel.SERIALIZABLE);
 
+    private static final int MAX_MORE_SEEDS = 40;
+
     private final Map<ConsistencyLevel, Totals> totals = new EnumMap<>(ConsistencyLevel.class);
 
     /** The totals of all histories at one level. */
@@ -72,6 +74,10 @@ class ListHistoryTest {
         long limitNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.getLong("flotilla.minutes", 120));
         for (long seed = first; seed < first + seeds && System.nanoTime() < limitNs; seed++) {
             judge(seed);
+        }
+        // Write skew is rare, and a few seeds may have none.
+        for (int more = 0; more < MAX_MORE_SEEDS && totals.get(ConsistencyLevel.SNAPSHOT).skews == 0; more++) {
+            judge(first + seeds + more);
         }
         totals.forEach((level, each) -> System.out.println(
                 "Lists in the simulator from seed " + first + " on, " + level.label() + ": " + each));

@@ -460,6 +460,11 @@ public final class ReplicaRegistry implements StoreReplicas {
         reader.moved(before.getStart().toByteArray(), peer);
     }
 
+    /** Whether a removed peer waits for the end of the round. */
+    public boolean hasLeaving() {
+        return !leaving.isEmpty();
+    }
+
     /**
      * Closes the removed peers at the end of a round, when their last messages have been sent. Their logs are deleted
      * after the tombstones are durable: otherwise a crash could leave a peer with data and without its vote.
