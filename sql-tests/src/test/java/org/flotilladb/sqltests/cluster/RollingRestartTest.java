@@ -29,6 +29,13 @@ class RollingRestartTest {
 
     private static final int MORE = 200;
     private static final long TIMEOUT_MS = 120_000;
+
+    /**
+     * After a kill, the holder of a row lock may wait for an election, which can last longer than the default
+     * LOCK_TIMEOUT. A planned restart must work with the default.
+     */
+    private static final String OUTLASTS_ELECTIONS = ";LOCK_TIMEOUT=20000";
+
     private static final long SEED = Long.getLong("flotilla.seed", 20261129L);
 
     /** An action of an administrator. */
@@ -38,7 +45,7 @@ class RollingRestartTest {
 
     @Test
     void nodesJoinDrainAndReplaceGoneNode(@TempDir Path folder) throws Exception {
-        underLoad(folder, "join, drain, replace a gone node", (cluster, load, sql) -> {
+        underLoad(folder, 3, "bank" + OUTLASTS_ELECTIONS, "join, drain, replace a gone node", (cluster, load, sql) -> {
             int fourth = cluster.join();
             await(cluster, sql, "the fourth node has Regions", peersAt(cluster, fourth), count -> count > 0);
             more(load);
@@ -68,7 +75,7 @@ class RollingRestartTest {
 
     @Test
     void rollingRestartCausesOnlyConflicts(@TempDir Path folder) throws Exception {
-        underLoad(folder, "rolling restart", (cluster, load, sql) -> {
+        underLoad(folder, 3, "bank", "rolling restart", (cluster, load, sql) -> {
             for (int node = 0; node < 3; node++) {
                 sql.execute("CALL FLOTILLA_PREPARE_RESTART('" + cluster.address(node) + "')");
                 await(
@@ -104,7 +111,7 @@ class RollingRestartTest {
         try (Connection connection = DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve(database))) {
             TpcbSchema.create(connection);
         }
-        underLoad(folder, 1, database, "one node, three, one", (cluster, load, sql) -> {
+        underLoad(folder, 1, database + OUTLASTS_ELECTIONS, "one node, three, one", (cluster, load, sql) -> {
             cluster.join();
             cluster.join();
             await(
@@ -130,10 +137,6 @@ class RollingRestartTest {
             more(load);
             await(cluster, sql, "the third node has all", notOfPeers(1), count -> count == 0);
         });
-    }
-
-    private static void underLoad(Path folder, String title, Story story) throws Exception {
-        underLoad(folder, 3, "bank", title, story);
     }
 
     /** A single node serves existing tables. */
