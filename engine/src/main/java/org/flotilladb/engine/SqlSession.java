@@ -71,6 +71,9 @@ public interface SqlSession extends AutoCloseable {
     /** Rolls the present transaction back to the savepoint. */
     void rollback(Savepoint savepoint) throws SQLException;
 
+    /** Starts jobs in the name of the user. Any thread. */
+    DatabaseJobs jobs();
+
     /** Cancels the running statement. Any thread. */
     void cancel();
 

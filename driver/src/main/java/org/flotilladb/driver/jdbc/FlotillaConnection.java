@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
+import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.message.DbException;
@@ -383,12 +384,12 @@ public final class FlotillaConnection implements Connection {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
-        return h2().unwrap(type);
+        return type == DatabaseJobs.class ? type.cast(session.jobs()) : h2().unwrap(type);
     }
 
     @Override
     public boolean isWrapperFor(Class<?> type) throws SQLException {
-        return type.isInstance(this) || h2().isWrapperFor(type);
+        return type.isInstance(this) || type == DatabaseJobs.class || h2().isWrapperFor(type);
     }
 
     @Override

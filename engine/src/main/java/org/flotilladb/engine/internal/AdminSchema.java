@@ -7,6 +7,7 @@ import java.util.Map;
 import org.flotilladb.engine.internal.admin.AdminFunctions;
 import org.flotilladb.engine.internal.admin.ClusterTables;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
+import org.flotilladb.engine.internal.admin.JobFunctions;
 import org.flotilladb.engine.internal.admin.RebuildFunction;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.check.CheckFunctions;
@@ -44,6 +45,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_SET_STALENESS", StalenessFunction.class, "set"),
             new Function("FLOTILLA_CHECK", CheckFunctions.class, "check"),
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),
+            new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
             new Function("FLOTILLA_SPLIT_REGION", AdminFunctions.class, "splitRegion"),
             new Function("FLOTILLA_TRANSFER_LEADER", AdminFunctions.class, "transferLeader"),
             new Function("FLOTILLA_MOVE_PEER", AdminFunctions.class, "movePeer"),

@@ -49,6 +49,8 @@ public final class KeySpaceException extends RuntimeException {
         CLOSED("08003", ErrorCode.DATABASE_IS_CLOSED),
         /** A command to the cluster is not possible in the present state. The message says what to do. */
         REFUSED("55000", 0),
+        /** A job was cancelled. */
+        CANCELLED("57014", ErrorCode.STATEMENT_WAS_CANCELED),
         /** The cluster does not accept the user, the password or the certificate. */
         NOT_AUTHENTICATED("28000", ErrorCode.WRONG_USER_OR_PASSWORD),
         /** A violated invariant. The message is for developers. */

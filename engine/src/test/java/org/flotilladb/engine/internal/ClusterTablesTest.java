@@ -122,6 +122,7 @@ class ClusterTablesTest {
         }
         assertEquals(
                 List.of(
+                        "JOBS SYSTEM TABLE",
                         "OPERATORS SYSTEM TABLE",
                         "PLACEMENT SYSTEM TABLE",
                         "REGIONS SYSTEM TABLE",

@@ -33,7 +33,7 @@ import org.h2.value.ValueNull;
 import org.h2.value.ValueVarchar;
 
 /**
- * The tables {@code STORES}, {@code REGIONS}, {@code OPERATORS} and {@code PLACEMENT}, which show the cluster to
+ * The tables {@code STORES}, {@code REGIONS}, {@code OPERATORS}, {@code PLACEMENT} and {@code JOBS}, which show the cluster to
  * administrators. Safe for many threads.
  */
 public final class ClusterTables {
@@ -113,6 +113,7 @@ public final class ClusterTables {
                         .iterator(),
                 column("SETTING_NAME", TEXT),
                 column("SETTING_VALUE", TEXT));
+        add("JOBS", FEW, JobRows::of, JobRows.columns());
     }
 
     private void add(

@@ -115,6 +115,25 @@ public final class CatalogKeys {
         return meta(database, 'b').add('a').toBytes();
     }
 
+    /** The common prefix of the records of all jobs. */
+    public static byte[] jobs(long database) {
+        return meta(database, 'j').toBytes();
+    }
+
+    public static byte[] job(long database, long job) {
+        return meta(database, 'j').addNumber(job).toBytes();
+    }
+
+    /** The key of the lease of a job, which also holds its progress. */
+    public static byte[] jobLease(long database, long job) {
+        return meta(database, 'b').add('j').addNumber(job).toBytes();
+    }
+
+    /** The key of the id of the newest job. */
+    public static byte[] lastJob(long database) {
+        return meta(database, 'n').toBytes();
+    }
+
     /** The key of the SCRAM verifier with which servers check the password of a user. */
     public static byte[] loginVerifier(long database, String user) {
         return meta(database, 'u').addAll(user.getBytes(StandardCharsets.UTF_8)).toBytes();

@@ -9,6 +9,7 @@ import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.CatalogLoadListener;
 import org.flotilladb.engine.internal.h2.OutOfMemoryListener;
+import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
 import org.flotilladb.engine.internal.sequence.ColumnSequences;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
@@ -141,6 +142,10 @@ public final class CatalogMirror extends MirrorContext {
 
     FlotillaDatabase owner() {
         return owner;
+    }
+
+    public JobRegistry jobs() {
+        return owner.jobs();
     }
 
     /** Returns whether H2 has loaded the catalog, so that sessions of users can use the mirror. */

@@ -16,6 +16,7 @@ import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -50,6 +51,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final TableResources tableResources;
     private final FeatureGuard guard;
     private final LobStorage lobs;
+    private final JobRegistry jobs;
     /** The sequence values that retired mirrors have not used. The next mirror continues with them. */
     private final Map<Integer, SequenceBlock> unusedValues = new TreeMap<>();
 
@@ -85,6 +87,7 @@ public final class FlotillaDatabase implements SqlDatabase {
                     .getSQLException();
         }
         this.tableResources = new TableResources(transactions, id, statistics.tables());
+        this.jobs = new JobRegistry(transactions, id, System::nanoTime);
         RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id));
         this.lobs = new LobStorage(
                 id,
@@ -118,6 +121,10 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** Returns the storage of the LOBs that are too large for their rows. */
     public LobStorage lobs() {
         return lobs;
+    }
+
+    public JobRegistry jobs() {
+        return jobs;
     }
 
     /** Returns the check of statements and catalog rows that could run Java code. */
@@ -365,6 +372,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
         lobs.cleaner().close();
         statistics.close();
+        jobs.close();
         if (last != null) {
             if (last.complete() && last.retired()) {
                 last.sequences().returnAll();

@@ -8,14 +8,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
+import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.LiveStatisticsMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.Lease;
 import org.flotilladb.engine.internal.statistics.BackgroundJob;
-import org.flotilladb.engine.internal.statistics.Lease;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.LiveStatistics.Unstored;
 import org.flotilladb.engine.internal.statistics.StoredStatistics;
@@ -53,7 +56,10 @@ public final class TableStatistics {
     private static final long MAX_FIRST_WAIT_NS = 2_000_000_000L;
     private static final long FIRST_RETRY_NS = 1_000_000_000L;
     private static final long MAX_RETRY_NS = 60_000_000_000L;
-    private static final long RENEW_NS = Lease.TAKE_OVER_NS / 4;
+    /** The duration of the lease that lets one process analyze tables. */
+    public static final long LEASE_NS = 30_000_000_000L;
+
+    private static final long RENEW_NS = LEASE_NS / 4;
     private static final int MAX_STORED_TOGETHER = 500;
 
     private final FlotillaDatabase database;
@@ -285,7 +291,7 @@ public final class TableStatistics {
             boolean done = analyzeOutdated();
             updatePlans();
             retryNs = FIRST_RETRY_NS;
-            return done ? BackgroundJob.NEVER : Lease.TAKE_OVER_NS / 2;
+            return done ? BackgroundJob.NEVER : LEASE_NS / 2;
         } catch (RuntimeException e) {
             // The cluster does not answer, a disk is full, a row is damaged, or the database is closing. The planner
             // continues with the known statistics, and statements report such errors.
@@ -307,6 +313,7 @@ public final class TableStatistics {
             lease = new Lease(
                     CatalogKeys.statisticsLease(database.id()),
                     ThreadLocalRandom.current().nextLong(),
+                    LEASE_NS,
                     System::nanoTime);
         }
         if (!renewLease()) {
@@ -314,25 +321,36 @@ public final class TableStatistics {
         }
         try {
             removeOrphans(mirror, readAll());
+            return analyzeAsJob(outdated(mirror));
+        } finally {
+            database.transactions().run(transaction -> {
+                lease.release(transaction);
+                return 0;
+            });
+        }
+    }
+
+    private boolean analyzeAsJob(List<Long> outdated) {
+        String description = "analyze " + Progress.counted(outdated.size(), "table", "tables");
+        OwnedJob shown = database.jobs().of("").start(JobKind.STATISTICS, description);
+        try {
             long renewedNs = System.nanoTime();
-            for (long table : outdated(mirror)) {
-                if (job.isClosed()) {
-                    return true;
-                }
+            for (int i = 0; i < outdated.size() && !job.isClosed(); i++) {
                 if (System.nanoTime() - renewedNs > RENEW_NS) {
                     if (!renewLease()) {
                         return false;
                     }
                     renewedNs = System.nanoTime();
                 }
-                analyze(table);
+                shown.progress("analyzing", i, outdated.size());
+                try (OwnedJob.Step step = shown.step()) {
+                    analyze(outdated.get(i));
+                }
             }
             return true;
         } finally {
-            database.transactions().run(transaction -> {
-                lease.release(transaction);
-                return 0;
-            });
+            // The history keeps no analysis, whatever its outcome.
+            shown.fail("");
         }
     }
 

@@ -7,6 +7,7 @@ import java.sql.Statement;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.catalog.ConflictBackoff;
@@ -420,6 +421,11 @@ public final class FlotillaSession implements SqlSession {
         } finally {
             runner.setChecksScope(null);
         }
+    }
+
+    @Override
+    public DatabaseJobs jobs() {
+        return database.jobs().of(user);
     }
 
     @Override

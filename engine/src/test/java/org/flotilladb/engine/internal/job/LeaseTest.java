@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.statistics;
+package org.flotilladb.engine.internal.job;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -16,8 +16,8 @@ class LeaseTest {
 
     private final MemoryKeySpace keySpace = new MemoryCluster().process();
     private long nowNs;
-    private final Lease first = new Lease(KEY, 1, () -> nowNs);
-    private final Lease second = new Lease(KEY, 2, () -> nowNs);
+    private final Lease first = new Lease(KEY, 1, JobRegistry.LEASE_NS, () -> nowNs);
+    private final Lease second = new Lease(KEY, 2, JobRegistry.LEASE_NS, () -> nowNs);
 
     @Test
     void processOwnsLeaseUntilRelease() {
@@ -46,10 +46,10 @@ class LeaseTest {
     void expiredLeaseIsAcquiredByAnotherProcess() {
         assertTrue(acquires(first));
         assertFalse(acquires(second));
-        nowNs += Lease.TAKE_OVER_NS - 1;
+        nowNs += JobRegistry.LEASE_NS - 1;
         assertTrue(acquires(first));
         assertFalse(acquires(second));
-        nowNs += Lease.TAKE_OVER_NS - 1;
+        nowNs += JobRegistry.LEASE_NS - 1;
         assertFalse(acquires(second));
         nowNs += 1;
         assertTrue(acquires(second));

@@ -1,0 +1,248 @@
+package org.flotilladb.engine.internal.job;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.job.JobRecord.State;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+
+/** The jobs of one database, as this process sees them. It starts, lists, cancels and takes over jobs. Thread-safe. */
+public final class JobRegistry {
+
+    /** A job has no owner after its lease was not renewed for this time. It is longer than an election. */
+    public static final long LEASE_NS = 10_000_000_000L;
+
+    /** Also the delay of a cancellation, and of the progress that users see. */
+    private static final long RENEW_NS = 1_000_000_000L;
+
+    private static final long POLL_NS = 200_000_000L;
+    private static final long MAX_CLOSE_NS = 5_000_000_000L;
+    private static final int MAX_UNFINISHED = 100;
+
+    /**
+     * A row of {@code FLOTILLA.JOBS}.
+     *
+     * @param progress null if the job has no owner
+     */
+    public record Listed(JobRecord record, JobProgress progress) {}
+
+    private final JobStore store;
+    private final LongSupplier nanoTime;
+    private final Map<Long, LeasedJob> owned = new ConcurrentHashMap<>();
+
+    /** The leases of other processes that this one watches, by job. Guarded by itself. */
+    private final Map<Long, Lease> watched = new HashMap<>();
+
+    /** Its thread exists only while this process owns jobs. */
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
+        Thread thread = new Thread(null, work, "flotilla-job-leases", 0, false);
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    /** @param nanoTime measures how long the leases of other processes have not changed */
+    public JobRegistry(AutonomousTransactions transactions, long databaseId, LongSupplier nanoTime) {
+        this.store = new JobStore(transactions, databaseId);
+        this.nanoTime = nanoTime;
+        timer.setKeepAliveTime(POLL_NS, TimeUnit.NANOSECONDS);
+        timer.allowCoreThreadTimeOut(true);
+        timer.setRemoveOnCancelPolicy(true);
+    }
+
+    public DatabaseJobs of(String user) {
+        return new DatabaseJobs() {
+            @Override
+            public OwnedJob start(JobKind kind, String description) {
+                return JobRegistry.this.start(kind, description, user, new byte[0]);
+            }
+
+            @Override
+            public OwnedJob resume(JobKind kind, String description) {
+                return JobRegistry.this.resume(kind, description, user);
+            }
+        };
+    }
+
+    /** Records a job with its first checkpoint. */
+    public LeasedJob start(JobKind kind, String description, String user, byte[] checkpoint) {
+        long token = newToken();
+        LeasedJob[] started = new LeasedJob[1];
+        store.write(transaction -> {
+            List<JobRecord> all = store.all(transaction);
+            obsolete(all, kind).forEach(record -> store.purge(transaction, record.id()));
+            long id = store.nextId(transaction);
+            long nowMs = System.currentTimeMillis();
+            store.put(
+                    transaction,
+                    new JobRecord(id, kind.name(), description, user, nowMs, State.RUNNING, token, 0, "", checkpoint));
+            Lease lease = lease(id, token);
+            lease.renew(transaction, new ProgressMeter(nanoTime).now().toBytes());
+            started[0] = new LeasedJob(this, store, id, lease);
+        });
+        return own(started[0]);
+    }
+
+    /** Returns the jobs that make room for a new one. */
+    private static List<JobRecord> obsolete(List<JobRecord> all, JobKind next) {
+        List<JobRecord> ended = all.stream().filter(JobRecord::hasEnded).toList();
+        if (all.size() - ended.size() >= MAX_UNFINISHED && next != JobKind.STATISTICS) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.REFUSED,
+                    "The database has " + MAX_UNFINISHED + " unfinished jobs: look at FLOTILLA.JOBS, and end some"
+                            + " with CALL FLOTILLA_CANCEL_JOB(id).");
+        }
+        List<JobRecord> obsolete = new ArrayList<>(ended.subList(0, Math.max(0, ended.size() - JobStore.MAX_ENDED)));
+        if (next == JobKind.STATISTICS) {
+            all.stream().filter(record -> record.is(JobKind.STATISTICS)).forEach(obsolete::add);
+        }
+        return obsolete;
+    }
+
+    private static long newToken() {
+        return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+    }
+
+    private Lease lease(long id, long token) {
+        return new Lease(store.leaseKey(id), token, LEASE_NS, nanoTime);
+    }
+
+    private LeasedJob own(LeasedJob job) {
+        try {
+            job.setRenewals(timer.scheduleWithFixedDelay(job::renew, RENEW_NS, RENEW_NS, TimeUnit.NANOSECONDS));
+        } catch (RejectedExecutionException e) {
+            throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "The database is closed.", e);
+        }
+        owned.put(job.id(), job);
+        return job;
+    }
+
+    /** Called when a job is closed. Returns false if it was closed before. */
+    boolean closed(LeasedJob job) {
+        return owned.remove(job.id(), job);
+    }
+
+    // ---- jobs of other processes ------------------------------------------------------------------------------------
+
+    /** Returns the jobs of a kind that have not ended. */
+    public List<JobRecord> unfinished(JobKind kind) {
+        return store.read(store::all).stream()
+                .filter(record -> record.is(kind) && !record.hasEnded())
+                .toList();
+    }
+
+    /** Returns null if the job does not exist. */
+    public JobRecord find(long id) {
+        return store.read(reader -> store.get(reader, id));
+    }
+
+    /**
+     * Takes over a job whose lease was released, or has not changed since a call {@link #LEASE_NS} ago.
+     *
+     * @return null if the job has ended or may have an owner
+     */
+    public LeasedJob tryTakeOver(long id) {
+        if (owned.containsKey(id)) {
+            return null;
+        }
+        synchronized (watched) {
+            if (watched.size() > 2 * MAX_UNFINISHED) {
+                watched.clear();
+            }
+            Lease lease = watched.computeIfAbsent(id, job -> lease(job, newToken()));
+            boolean[] isTaken = new boolean[1];
+            store.write(transaction -> {
+                JobRecord record = store.get(transaction, id);
+                isTaken[0] = record != null && !record.hasEnded() && lease.isAvailable(transaction);
+                if (isTaken[0]) {
+                    lease.renew(transaction, new ProgressMeter(nanoTime).now().toBytes());
+                    store.put(transaction, record.withOwner(lease.owner()));
+                }
+            });
+            if (!isTaken[0]) {
+                return null;
+            }
+            watched.remove(id);
+            return own(new LeasedJob(this, store, id, lease));
+        }
+    }
+
+    private LeasedJob resume(JobKind kind, String description, String user) {
+        JobRecord record = unfinished(kind).stream()
+                .filter(each ->
+                        each.description().equals(description) && each.user().equals(user))
+                .findFirst()
+                .orElse(null);
+        if (record == null) {
+            return null;
+        }
+        long id = record.id();
+        byte[] first = store.read(reader -> reader.get(store.leaseKey(id)));
+        while (true) {
+            LeasedJob job = tryTakeOver(id);
+            JobRecord now = job == null ? find(id) : null;
+            if (now == null || now.hasEnded()) {
+                return job;
+            }
+            byte[] lease = store.read(reader -> reader.get(store.leaseKey(id)));
+            if (Thread.currentThread().isInterrupted() || (lease != null && !Arrays.equals(lease, first))) {
+                throw new KeySpaceException(
+                        KeySpaceException.Kind.REFUSED,
+                        "Job " + id + " is doing the same (" + description + "): wait for it, or end it with CALL"
+                                + " FLOTILLA_CANCEL_JOB(" + id + ").");
+            }
+            LockSupport.parkNanos(POLL_NS);
+        }
+    }
+
+    // ---- administration ---------------------------------------------------------------------------------------------
+
+    /** Returns all jobs, the oldest first. */
+    public List<Listed> list() {
+        return store.read(reader -> store.all(reader).stream()
+                .map(record -> {
+                    byte[] lease = record.hasEnded() ? null : reader.get(store.leaseKey(record.id()));
+                    return new Listed(record, lease == null ? null : JobProgress.of(Lease.note(lease)));
+                })
+                .toList());
+    }
+
+    /** Cancels a job. A schema change ends when its owner has removed what it has written. */
+    public void cancel(long id) {
+        store.write(transaction -> {
+            JobRecord record = store.get(transaction, id);
+            if (record == null || record.hasEnded()) {
+                throw new KeySpaceException(
+                        KeySpaceException.Kind.REFUSED,
+                        (record == null ? "There is no job " + id : "Job " + id + " has ended")
+                                + ": FLOTILLA.JOBS lists the jobs and their states.");
+            }
+            store.put(
+                    transaction,
+                    record.is(JobKind.SCHEMA_CHANGE) ? record.cancelling() : record.ended(State.CANCELLED, ""));
+        });
+    }
+
+    /** Stops the jobs of this process, and waits a few seconds for their threads to release them. */
+    public void close() {
+        timer.shutdown();
+        owned.values().forEach(LeasedJob::databaseCloses);
+        long endNs = System.nanoTime() + MAX_CLOSE_NS;
+        while (!owned.isEmpty() && System.nanoTime() - endNs < 0) {
+            LockSupport.parkNanos(1_000_000L);
+        }
+        owned.values().forEach(LeasedJob::close);
+    }
+}
