@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -70,6 +71,9 @@ public final class DatabaseOpener {
         H2Preloader.await();
         Map<String, String> rest = new TreeMap<>(settings);
         String ifExists = rest.remove("IFEXISTS");
-        return new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
+        FlotillaDatabase database =
+                new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
+        database.jobs().continueSchemaChangesWith(job -> OnlineChanges.continueJob(database, job));
+        return database;
     }
 }

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal;
 
 import java.util.ArrayList;
+import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -46,7 +47,7 @@ public final class FlotillaTableEngine implements TableEngine {
             data.tableEngineParams.add(
                     Long.toString(mirror.state(data.session).tableNumbers().next()));
         }
-        long physicalId = Long.parseLong(data.tableEngineParams.get(0));
+        long physicalId = TableParameter.parse(data.tableEngineParams.get(0)).table();
         mirror.state(data.session).tableNumbers().tableMade(physicalId);
         return new KeySpaceTable(data, mirror, physicalId);
     }

@@ -49,6 +49,7 @@ public final class MemoryCluster {
     private volatile long now = 1;
     private volatile long locksLostAt;
     volatile boolean isProtected;
+    volatile Runnable commitListener = () -> {};
     private final AtomicReference<CommitFault> fault = new AtomicReference<>();
     private final AtomicLong commits = new AtomicLong();
     /** The admin commands received, as text. */
@@ -89,6 +90,11 @@ public final class MemoryCluster {
     /** The access of a process that uses the cluster exclusively. */
     public MemoryKeySpace onlyProcess() {
         return new MemoryKeySpace(this, true);
+    }
+
+    /** Sets what runs on the thread of each commit with writes, before it. An exception fails the commit. */
+    public void beforeEachCommit(Runnable listener) {
+        commitListener = listener;
     }
 
     /** Makes the next commit with writes fail without effect. */

@@ -127,6 +127,10 @@ final class MemoryTransaction implements KeyTransaction {
     public List<byte[]> getAll(List<byte[]> keys, long mark) {
         List<byte[]> result = new ArrayList<>(keys.size());
         for (byte[] key : keys) {
+            if (mark < 0) {
+                result.add(get(key));
+                continue;
+            }
             KeyCursor one = scan(key, Arrays.copyOf(key, key.length + 1), false, 1, mark);
             result.add(one.next() ? one.value() : null);
         }
@@ -468,6 +472,7 @@ final class MemoryTransaction implements KeyTransaction {
         check();
         try {
             if (writes != null && !writes.isEmpty()) {
+                keySpace.cluster.commitListener.run();
                 lockedEarly = locked == null ? 0 : locked.size();
                 for (byte[] key : writes.keySet()) {
                     lock(key);

@@ -5,6 +5,7 @@ import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.DdlKind;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 
@@ -14,6 +15,10 @@ import org.h2.message.DbException;
  * by the thread of the session.
  */
 public final class DdlStatement {
+
+    /** A statement that has to read or write more rows runs as a job. */
+    public static final int MAX_WRITES = 10_000;
+
     private final String sql;
     private final DdlKind kind;
     private final WriterWait writerWait;
@@ -26,12 +31,25 @@ public final class DdlStatement {
     /** Whether the statement can be undone, to run again after other transactions. */
     private boolean repeatable;
 
+    /** Whether the statement could run as a job, and no attempt to do so was made. */
+    private boolean canBeJob;
+
+    private boolean hasLockedTable;
+    private long insertedRows;
+    private boolean wantsJob;
+
+    /** The job for which the statement waits before it runs again, or 0. */
+    private long awaitedJob;
+
     public DdlStatement(AutonomousTransactions transactions, SessionLocal h2, String sql) {
         this.sql = sql;
         boolean restarts = SqlText.contains(sql, "TRUNCATE") && h2.getMode().truncateTableRestartIdentity;
         this.kind = DdlKind.of(sql, !h2.getLocalTempTables().isEmpty());
         this.writerWait = new WriterWait(transactions, h2.getLockTimeout());
         this.changes = restarts || (kind != DdlKind.LOCAL && kind != DdlKind.CONDITIONAL);
+        this.canBeJob = (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
+                && DdlKind.canBeJob(sql)
+                && h2.getLocalTempTables().stream().noneMatch(table -> SqlText.contains(sql, table.getName()));
     }
 
     /** Ends a statement before its first change, so that it can run again in another place. */
@@ -62,6 +80,8 @@ public final class DdlStatement {
     public void attemptBegins() {
         movable = false;
         repeatable = false;
+        hasLockedTable = false;
+        insertedRows = 0;
     }
 
     public void setMovable(boolean movable) {
@@ -79,7 +99,9 @@ public final class DdlStatement {
             changes = true;
             needsPrivateMirror |= rerouted.needsPrivateMirror;
         }
-        return rerouted != null;
+        // A table that counts as small may exceed a low MAX_TRANSACTION_BYTES.
+        wantsJob |= canBeJob && repeatable && SqlErrorConverter.kind(e) == KeySpaceException.Kind.TOO_LARGE;
+        return rerouted != null || wantsJob;
     }
 
     /**
@@ -143,6 +165,61 @@ public final class DdlStatement {
     public DbException waitFor(byte[] lockedKey) {
         writerWait.waitNextFor(lockedKey);
         return rerouted(false);
+    }
+
+    // ---- jobs -------------------------------------------------------------------------------------------------------
+
+    /** Called when H2 locks a table. Returns whether the statement changes this table, and can continue as a job. */
+    public boolean takeChanceForJob() {
+        boolean isFirst = !hasLockedTable;
+        hasLockedTable = true;
+        return isFirst && canBeJob && repeatable && !DdlKind.createsTable(sql);
+    }
+
+    /** Called for each row that the statement inserts. Ends a CREATE TABLE AS with many rows. */
+    public void rowInserted() {
+        if (++insertedRows > MAX_WRITES && canBeJob && repeatable && DdlKind.createsTable(sql)) {
+            throw continueAsJob();
+        }
+    }
+
+    /** Returns what the caller throws to continue the statement as a job. */
+    public DbException continueAsJob() {
+        wantsJob = true;
+        return rerouted(false);
+    }
+
+    /** Returns true once, if the statement should continue as a job. */
+    public boolean takeWishForJob() {
+        boolean wanted = wantsJob;
+        wantsJob = false;
+        canBeJob &= !wanted;
+        return wanted;
+    }
+
+    public boolean canWaitForJob() {
+        return repeatable || onlyLooks();
+    }
+
+    /** Returns what the caller throws to run the statement again after the end of a job. */
+    public DbException waitForJob(long job) {
+        awaitedJob = job;
+        return rerouted(false);
+    }
+
+    /** Returns the job for which the statement waits, or 0, and forgets it. */
+    public long takeAwaitedJob() {
+        long job = awaitedJob;
+        awaitedJob = 0;
+        return job;
+    }
+
+    public static KeySpaceException blockedBy(long job) {
+        return new KeySpaceException(
+                KeySpaceException.Kind.LOCK_TIMEOUT,
+                "Job " + job
+                        + " is changing the schema: run the statement again when FLOTILLA.JOBS shows its end, set a"
+                        + " longer LOCK_TIMEOUT, or end the job with CALL FLOTILLA_CANCEL_JOB(" + job + ").");
     }
 
     private static DbException rerouted(boolean needsPrivateMirror) {

@@ -7,6 +7,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.message.DbException;
 
 /**
  * A DDL statement that changes the catalog in this transaction. It protects the tables from writers that still use the
@@ -34,13 +35,31 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * considered this process dead, the commit fails. Used by the thread of the session.
  */
 public final class SchemaChange {
+    /** In an announcement, this number takes the place of a table, and shows that a job changes the catalog. */
+    private static final long BY_JOB = -1;
+
+    /** A job's change of the catalog is short. The lock of a job whose process was killed ends within this time. */
+    private static final long JOB_TIMEOUT_MS = 15_000;
+
     private final MirrorVersion mirror;
     private final long token = ThreadLocalRandom.current().nextLong();
     private final TreeSet<Long> tables = new TreeSet<>();
     private byte[] announced;
+    private boolean isByJob;
 
     public SchemaChange(MirrorVersion mirror) {
         this.mirror = mirror;
+    }
+
+    /** Begins a change that waits for no locks of open transactions, so these transactions may wait for it. */
+    public static SchemaChange byJob(MirrorVersion mirror) {
+        SchemaChange change = new SchemaChange(mirror);
+        change.isByJob = true;
+        return change;
+    }
+
+    public static boolean isByJob(byte[] announcement) {
+        return names(announcement, BY_JOB);
     }
 
     private byte[] announcementKey() {
@@ -73,8 +92,12 @@ public final class SchemaChange {
     }
 
     private void replaceAnnouncement() {
-        ByteBuffer value = ByteBuffer.allocate(Long.BYTES * (1 + tables.size())).putLong(token);
+        ByteBuffer value = ByteBuffer.allocate(Long.BYTES * (1 + tables.size() + (isByJob ? 1 : 0)))
+                .putLong(token);
         tables.forEach(value::putLong);
+        if (isByJob) {
+            value.putLong(BY_JOB);
+        }
         byte[] next = value.array();
         byte[] before = announced;
         mirror.transactions().run(own -> {
@@ -210,7 +233,29 @@ public final class SchemaChange {
      * @param lockTimeoutMs how long to wait
      */
     public static void await(MirrorVersion mirror, byte[] announcement, long lockTimeoutMs) {
-        mirror.transactions().awaitUnlocked(CatalogKeys.catalogVersion(mirror.databaseId()), lockTimeoutMs);
+        long timeoutMs = isByJob(announcement) ? Math.max(lockTimeoutMs, JOB_TIMEOUT_MS) : lockTimeoutMs;
+        mirror.transactions().awaitUnlocked(CatalogKeys.catalogVersion(mirror.databaseId()), timeoutMs);
         removeAnnouncement(mirror, announcement);
+    }
+
+    /**
+     * Called before a transaction's conflict is reported. If a job is changing the catalog, this waits for the end, so
+     * that the next attempt does not fail for the same reason. Never throws.
+     */
+    public static void awaitJob(MirrorVersion mirror) {
+        try {
+            KeyTransaction reader = mirror.transactions().reader();
+            byte[] announcement;
+            try {
+                announcement = reader.get(CatalogKeys.announcement(mirror.databaseId()));
+            } finally {
+                reader.rollback();
+            }
+            if (isByJob(announcement)) {
+                await(mirror, announcement, 0);
+            }
+        } catch (KeySpaceException | DbException e) {
+            // The caller reports the conflict.
+        }
     }
 }

@@ -51,7 +51,7 @@ public final class TableResources {
     }
 
     /** Removes the records of a dropped table, in this process and in the key space. */
-    void forget(long table) {
+    public void forget(long table) {
         forgetUncommitted(table);
         try {
             transactions.run(transaction -> {

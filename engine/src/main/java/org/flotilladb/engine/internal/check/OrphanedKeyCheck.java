@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.admin.KeyFormatter;
+import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.check.CheckReport.Kind;
@@ -89,9 +90,10 @@ final class OrphanedKeyCheck {
         }
     }
 
-    /** Finds keys that belong to no table or index in the catalog, within the tables of this database. */
+    /** Finds keys that belong to no table, index or job, within the tables of this database. */
     void findKeys(KeyTransaction reader, List<KeySpaceTable> tables) {
         List<Range> known = new ArrayList<>();
+        OnlineChanges.hiddenPrefixes(CatalogMirror.of(session), reader).forEach(prefix -> known.add(Range.of(prefix)));
         for (KeySpaceTable table : tables) {
             known.add(Range.of(table.rowsPrefix()));
             table.getIndexes().forEach(index -> {

@@ -47,6 +47,15 @@ public final class CatalogKeys {
         return new KeyBytes().add(META).addNumber(database).add(marker);
     }
 
+    /** The common prefix of the catalog, the counters and the jobs of a database; with 0, of the keys for all databases. */
+    public static byte[] metadata(long database) {
+        return new KeyBytes().add(META).addNumber(database).toBytes();
+    }
+
+    public static boolean isMetadata(byte[] key) {
+        return key[0] == META;
+    }
+
     /** The prefix of the rows of H2's catalog table. */
     public static byte[] catalogRows(long database) {
         return meta(database, 'c').toBytes();
@@ -65,6 +74,11 @@ public final class CatalogKeys {
     /** The key of the next free table number. */
     public static byte[] nextTable(long database) {
         return meta(database, 'p').toBytes();
+    }
+
+    /** The common prefix of the keys of all sequences. */
+    public static byte[] sequences(long database) {
+        return meta(database, 's').toBytes();
     }
 
     /** The key of the start of a sequence's next block. */
@@ -174,6 +188,11 @@ public final class CatalogKeys {
                 .add('i')
                 .addNumber(generation << Integer.SIZE | index)
                 .toBytes();
+    }
+
+    /** The common prefix of the keys that name the rows which were written while a job changes the table. */
+    public static byte[] changeLog(long database, long table, long job) {
+        return table(database, table).add('c').addNumber(job).toBytes();
     }
 
     /** The common prefix of the keys on which writers of child and parent rows conflict. */

@@ -54,6 +54,10 @@ public enum DdlKind {
 
     private static final Pattern DROP_TABLE = Pattern.compile("DROP\\s+TABLE\\b", Pattern.CASE_INSENSITIVE);
     private static final Pattern TRUNCATE = Pattern.compile("TRUNCATE\\s+TABLE\\b", Pattern.CASE_INSENSITIVE);
+    private static final Pattern READS_TABLE = Pattern.compile(
+            "ALTER\\s+TABLE\\b|CREATE\\s+((UNIQUE|HASH|NULLS|NOT|ALL|DISTINCT)\\s+)*INDEX\\b",
+            Pattern.CASE_INSENSITIVE);
+    private static final Pattern PARAMETER_OR_VARIABLE = Pattern.compile("[?@]|(?<![\\w$])\\$\\d");
     private static final Pattern DYNAMIC = Pattern.compile("(EXECUTE|RUNSCRIPT)\\b", Pattern.CASE_INSENSITIVE);
 
     /**
@@ -88,13 +92,13 @@ public enum DdlKind {
     }
 
     /** Whether the text is a single CREATE TABLE statement, also of a temporary table. */
-    static boolean createsTable(String sql) {
+    public static boolean createsTable(String sql) {
         String code = code(sql);
         return beginsWith(TABLE, code) && isOneStatement(code);
     }
 
     /** The query of CREATE TABLE ... AS, or null. An AS within parentheses belongs to a generated column. */
-    static String queryOfTable(String sql) {
+    public static String queryOfTable(String sql) {
         String code = SqlScanner.code(sql);
         Matcher as = QUERY.matcher(code);
         int depth = 0;
@@ -109,6 +113,14 @@ public enum DdlKind {
             }
         }
         return null;
+    }
+
+    /** Whether a single statement may need the rows of a table, and another session could run it from its text. */
+    public static boolean canBeJob(String sql) {
+        String code = code(sql);
+        return (beginsWith(READS_TABLE, code) || (beginsWith(TABLE, code) && queryOfTable(sql) != null))
+                && !PARAMETER_OR_VARIABLE.matcher(code).find()
+                && !StatementTraits.of(sql).changesDataInQuery();
     }
 
     /** Whether the statement is ALTER TABLE ... ADD COLUMN IF NOT EXISTS. */

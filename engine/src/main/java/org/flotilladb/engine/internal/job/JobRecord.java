@@ -103,11 +103,11 @@ public record JobRecord(
                 in.block());
     }
 
-    static void write(RowWriter out, String text) {
+    public static void write(RowWriter out, String text) {
         out.block(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    static String read(RowReader in) {
+    public static String read(RowReader in) {
         return new String(in.block(), StandardCharsets.UTF_8);
     }
 }

@@ -5,12 +5,16 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
@@ -18,6 +22,7 @@ import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.job.JobRecord.State;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /** The jobs of one database, as this process sees them. It starts, lists, cancels and takes over jobs. Thread-safe. */
 public final class JobRegistry {
@@ -46,7 +51,12 @@ public final class JobRegistry {
     /** The leases of other processes that this one watches, by job. Guarded by itself. */
     private final Map<Long, Lease> watched = new HashMap<>();
 
-    /** Its thread exists only while this process owns jobs. */
+    private final AtomicBoolean isWatching = new AtomicBoolean();
+
+    /** Continues a schema change on another thread. Null: this process continues none. */
+    private volatile Consumer<LeasedJob> continuation;
+
+    /** Its thread exists only while this process owns or watches jobs. */
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
         Thread thread = new Thread(null, work, "flotilla-job-leases", 0, false);
         thread.setDaemon(true);
@@ -60,13 +70,14 @@ public final class JobRegistry {
         timer.setKeepAliveTime(POLL_NS, TimeUnit.NANOSECONDS);
         timer.allowCoreThreadTimeOut(true);
         timer.setRemoveOnCancelPolicy(true);
+        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     public DatabaseJobs of(String user) {
         return new DatabaseJobs() {
             @Override
             public OwnedJob start(JobKind kind, String description) {
-                return JobRegistry.this.start(kind, description, user, new byte[0]);
+                return JobRegistry.this.start(kind, description, user);
             }
 
             @Override
@@ -76,23 +87,34 @@ public final class JobRegistry {
         };
     }
 
-    /** Records a job with its first checkpoint. */
-    public LeasedJob start(JobKind kind, String description, String user, byte[] checkpoint) {
-        long token = newToken();
-        LeasedJob[] started = new LeasedJob[1];
+    private LeasedJob start(JobKind kind, String description, String user) {
+        long id = reserveId(kind);
+        LeasedJob[] recorded = new LeasedJob[1];
+        store.write(transaction -> recorded[0] = record(transaction, id, kind, description, user, new byte[0]));
+        return own(recorded[0]);
+    }
+
+    /** Returns the id of the next job, and shortens the history. */
+    public long reserveId(JobKind kind) {
+        long[] id = new long[1];
         store.write(transaction -> {
-            List<JobRecord> all = store.all(transaction);
-            obsolete(all, kind).forEach(record -> store.purge(transaction, record.id()));
-            long id = store.nextId(transaction);
-            long nowMs = System.currentTimeMillis();
-            store.put(
-                    transaction,
-                    new JobRecord(id, kind.name(), description, user, nowMs, State.RUNNING, token, 0, "", checkpoint));
-            Lease lease = lease(id, token);
-            lease.renew(transaction, new ProgressMeter(nanoTime).now().toBytes());
-            started[0] = new LeasedJob(this, store, id, lease);
+            obsolete(store.all(transaction), kind).forEach(record -> store.purge(transaction, record.id()));
+            id[0] = store.nextId(transaction);
         });
-        return own(started[0]);
+        return id[0];
+    }
+
+    /** Adds a new job with its lease to a transaction. After the commit, the caller passes the result to {@link #own}. */
+    public LeasedJob record(
+            KeyTransaction transaction, long id, JobKind kind, String description, String user, byte[] checkpoint) {
+        Lease lease = lease(id, newToken());
+        long nowMs = System.currentTimeMillis();
+        store.put(
+                transaction,
+                new JobRecord(
+                        id, kind.name(), description, user, nowMs, State.RUNNING, lease.owner(), 0, "", checkpoint));
+        lease.renew(transaction, new ProgressMeter(nanoTime).now().toBytes());
+        return new LeasedJob(this, store, id, lease);
     }
 
     /** Returns the jobs that make room for a new one. */
@@ -119,7 +141,8 @@ public final class JobRegistry {
         return new Lease(store.leaseKey(id), token, LEASE_NS, nanoTime);
     }
 
-    private LeasedJob own(LeasedJob job) {
+    /** Starts to renew the lease of a job. */
+    public LeasedJob own(LeasedJob job) {
         try {
             job.setRenewals(timer.scheduleWithFixedDelay(job::renew, RENEW_NS, RENEW_NS, TimeUnit.NANOSECONDS));
         } catch (RejectedExecutionException e) {
@@ -136,9 +159,73 @@ public final class JobRegistry {
 
     // ---- jobs of other processes ------------------------------------------------------------------------------------
 
+    public void continueSchemaChangesWith(Consumer<LeasedJob> starter) {
+        continuation = starter;
+    }
+
+    /**
+     * Called when a mirror is opened. Each schema change begins with a new version of the catalog, so every active
+     * process notices it here, and watches it until its end. Without schema changes no process polls.
+     */
+    public void lookForSchemaChanges() {
+        if (continuation != null && !isWatching.get() && hasSchemaChanges()) {
+            watchSchemaChanges();
+        }
+    }
+
+    private boolean hasSchemaChanges() {
+        try {
+            return !unfinished(JobKind.SCHEMA_CHANGE).isEmpty();
+        } catch (KeySpaceException e) {
+            return e.kind() != KeySpaceException.Kind.CLOSED;
+        }
+    }
+
+    /** Takes over the schema changes that lose their owner. */
+    public void watchSchemaChanges() {
+        if (isWatching.compareAndSet(false, true)) {
+            try {
+                Future<?> unused = timer.schedule(this::watch, RENEW_NS, TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException e) {
+                // The database is closed.
+            }
+        }
+    }
+
+    /**
+     * Continues the schema changes that have no owner. Tests call it directly.
+     *
+     * @return whether any schema change has not ended
+     */
+    public boolean continueAbandoned() {
+        List<JobRecord> records = unfinished(JobKind.SCHEMA_CHANGE);
+        records.stream()
+                .map(record -> tryTakeOver(record.id()))
+                .filter(Objects::nonNull)
+                .forEach(continuation);
+        return !records.isEmpty();
+    }
+
+    private void watch() {
+        isWatching.set(false);
+        boolean continues;
+        try {
+            continues = continueAbandoned();
+        } catch (KeySpaceException e) {
+            continues = e.kind() != KeySpaceException.Kind.CLOSED;
+        }
+        if (continues) {
+            watchSchemaChanges();
+        }
+    }
+
     /** Returns the jobs of a kind that have not ended. */
     public List<JobRecord> unfinished(JobKind kind) {
-        return store.read(store::all).stream()
+        return store.read(reader -> unfinished(reader, kind));
+    }
+
+    public List<JobRecord> unfinished(KeyTransaction reader, JobKind kind) {
+        return store.all(reader).stream()
                 .filter(record -> record.is(kind) && !record.hasEnded())
                 .toList();
     }
@@ -153,7 +240,7 @@ public final class JobRegistry {
      *
      * @return null if the job has ended or may have an owner
      */
-    public LeasedJob tryTakeOver(long id) {
+    private LeasedJob tryTakeOver(long id) {
         if (owned.containsKey(id)) {
             return null;
         }

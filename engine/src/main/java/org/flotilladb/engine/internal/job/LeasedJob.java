@@ -29,7 +29,6 @@ public final class LeasedJob implements OwnedJob {
 
     private final AtomicLong steps = new AtomicLong();
     private volatile Future<?> renewals;
-    private volatile Runnable interruptCheck = () -> {};
 
     /** Why the job must not continue, or null. */
     private volatile KeySpaceException stop;
@@ -46,9 +45,13 @@ public final class LeasedJob implements OwnedJob {
         renewals = timer;
     }
 
-    /** Sets a check that runs before each step and during pauses, and throws to end them. */
-    public void setInterruptCheck(Runnable check) {
-        interruptCheck = check;
+    /** Cancels the job in this process, without a request. */
+    public void cancel() {
+        stop = cancelled();
+    }
+
+    public JobProgress progressNow() {
+        return meter.now();
     }
 
     @Override
@@ -56,14 +59,9 @@ public final class LeasedJob implements OwnedJob {
         return id;
     }
 
-    /** Reads the record. Throws if this process does not own the job. */
-    public JobRecord record() {
-        return store.read(this::owned);
-    }
-
     @Override
     public byte[] checkpoint() {
-        return record().checkpoint();
+        return store.read(this::owned).checkpoint();
     }
 
     // ---- work -------------------------------------------------------------------------------------------------------
@@ -92,11 +90,10 @@ public final class LeasedJob implements OwnedJob {
         if (reason != null) {
             throw new KeySpaceException(reason.kind(), reason.getMessage());
         }
-        interruptCheck.run();
     }
 
     /** Waits, and ends early with the error of {@link #checkRunning}. */
-    public void sleep(long durationNs) {
+    private void sleep(long durationNs) {
         long endNs = System.nanoTime() + durationNs;
         for (long leftNs = durationNs; leftNs > 0; leftNs = endNs - System.nanoTime()) {
             checkRunning();

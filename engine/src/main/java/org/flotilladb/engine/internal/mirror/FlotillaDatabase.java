@@ -123,6 +123,11 @@ public final class FlotillaDatabase implements SqlDatabase {
         return lobs;
     }
 
+    /** Opens this database on another key space. The result shares nothing with this object. */
+    public FlotillaDatabase openOn(KeySpace other, Map<String, String> otherSettings) throws SQLException {
+        return new FlotillaDatabase(other, name, otherSettings, true, sessionFactory);
+    }
+
     public JobRegistry jobs() {
         return jobs;
     }
@@ -145,7 +150,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         return name;
     }
 
-    Map<String, String> settings() {
+    public Map<String, String> settings() {
         return settings;
     }
 
@@ -330,6 +335,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private CatalogMirror openMirror(String user, String passwordHash, Map<Integer, SequenceBlock> values)
             throws SQLException {
         statistics.load();
+        jobs.lookForSchemaChanges();
         for (int attempt = 1; ; attempt++) {
             try {
                 return CatalogMirror.open(this, user, passwordHash, values);

@@ -187,7 +187,8 @@ public final class TableStatistics {
         table.plannerStatistics().update();
     }
 
-    private void analyze(long table) {
+    /** Analyzes the rows of a table, which need not be in the catalog yet. */
+    public void analyze(long table) {
         LiveStatistics statistics = tables.of(table);
         Unstored before = statistics.unstored();
         StoredStatistics found = new TableSampler(new Rows(CatalogKeys.rows(database.id(), table))).analyze();

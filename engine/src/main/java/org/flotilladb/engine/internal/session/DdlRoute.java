@@ -1,17 +1,20 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
+import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.WriterWait;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.DdlKind;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
 
 /**
  * Decides where a DDL statement runs, so that it neither waits for other statements of its process nor stops them.
@@ -28,6 +31,7 @@ import org.h2.engine.SessionLocal;
  *       commit.
  *   <li>If a transaction of another process has locked rows of the table, or of the parent of a new foreign key, the
  *       statement is undone, waits for this transaction, and continues with step 2 ({@link WriterWait}).
+ *   <li>If the statement needs the rows of a large table, it ends and continues as a job ({@link OnlineChanges}).
  * </ol>
  *
  * Scripts in an open transaction and changes of global temporary tables cannot leave the shared mirror. They wait at
@@ -44,6 +48,9 @@ final class DdlRoute {
     private final String sql;
     private final DdlStatement statement;
 
+    /** Null until the statement meets or becomes a job. */
+    private OnlineChanges changes;
+
     DdlRoute(FlotillaSession session, FlotillaDatabase database, String sql) {
         this.session = session;
         this.database = database;
@@ -53,6 +60,38 @@ final class DdlRoute {
 
     DdlStatement statement() {
         return statement;
+    }
+
+    /**
+     * Called before each attempt. Waits for a job that the last attempt has met, or runs the statement as a job.
+     *
+     * @return whether a job has completed the statement
+     */
+    boolean runsAsJob() throws SQLException {
+        long awaited = statement.takeAwaitedJob();
+        boolean isJob = statement.takeWishForJob();
+        if (awaited == 0 && !isJob) {
+            return false;
+        }
+        if (awaited == 0 && session.isTransactionOpen()) {
+            // Only the last attempt has used this transaction, and it may hold the lock on the catalog.
+            session.rollback();
+        }
+        SessionLocal h2 = session.h2Session();
+        if (changes == null) {
+            changes = new OnlineChanges(database, Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS));
+        }
+        try {
+            if (isJob) {
+                return changes.run(sql, h2);
+            }
+            changes.await(awaited, h2);
+            return false;
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
     }
 
     /** Passes the gate of the mirror on which the statement runs. The session moves to this mirror. */

@@ -12,8 +12,10 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.ErrorAdvice;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.SizeAdvice;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.SubqueryResults;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
@@ -143,12 +145,21 @@ public final class FlotillaSession implements SqlSession {
             return result;
         } catch (SQLException e) {
             audit(sql, String.valueOf(e.getSQLState()));
-            throw ErrorAdvice.with(e, h2Session());
+            awaitJobAfter(e);
+            throw ErrorAdvice.with(SizeAdvice.with(e, sql), h2Session());
         } finally {
             SubqueryResults.resume(outer);
             if (explains) {
                 ReadExplanations.end();
             }
+        }
+    }
+
+    /** Lets a transaction that a job has rejected fail only once. */
+    private void awaitJobAfter(SQLException e) {
+        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        if (kind == KeySpaceException.Kind.STALE_SCHEMA || kind == KeySpaceException.Kind.CONFLICT) {
+            SchemaChange.awaitJob(mirror().catalogVersion());
         }
     }
 
@@ -183,6 +194,9 @@ public final class FlotillaSession implements SqlSession {
         }
         DdlRoute route = runner.traits(sql).defines() ? new DdlRoute(this, database, sql) : null;
         for (int number = 1; ; number++) {
+            if (route != null && route.runsAsJob()) {
+                return work.run(CompletedStatement.on(h2Connection()));
+            }
             Attempt attempt = new Attempt(number, h2Session().getAutoCommit(), state());
             attempt.pass = enterGate(route);
             try {
@@ -484,6 +498,7 @@ public final class FlotillaSession implements SqlSession {
             }
             connection.commit();
         } catch (SQLException e) {
+            awaitJobAfter(e);
             throw SqlErrorConverter.surfaced(e);
         } catch (KeySpaceException e) {
             h2Connection().rollback();

@@ -109,9 +109,10 @@ public final class IndexFactory {
         if (h2.isStarting()) {
             return table.getId() == 0 || !table.mirror().tableResources().isMainColumnRefused(table.physicalId());
         }
-        boolean empty = !table.rowIndex().find(session, null, null, false).next();
-        recordMainColumn(session, empty);
-        return empty;
+        boolean isPossible = table.mirror().observer().allowsMainColumn()
+                && !table.rowIndex().find(session, null, null, false).next();
+        recordMainColumn(session, isPossible);
+        return isPossible;
     }
 
     /** Records the decision for later mirrors. Replaces the record of an earlier primary key. */

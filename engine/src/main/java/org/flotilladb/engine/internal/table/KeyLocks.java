@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -15,6 +16,9 @@ import org.h2.result.Row;
 public final class KeyLocks {
     /** After a conflict, so many statements in autocommit mode lock their rows, unless they meet other writers again. */
     private static final int CONTENDED_STATEMENTS = 8;
+
+    /** H2 collects the rows of an UPDATE or DELETE on the heap. The write buffer may need another third of it. */
+    private static final long MAX_COLLECTED_BYTES = Runtime.getRuntime().maxMemory() / 5 * 2;
 
     private final SessionState state;
     private final List<KeySpaceTable> tables = new ArrayList<>();
@@ -30,6 +34,7 @@ public final class KeyLocks {
     private boolean queues;
 
     private long writtenRows;
+    private long collectedBytes;
     /** Whether the next look-up by row number may be that of the row which the statement writes. */
     private boolean writesByKey;
 
@@ -56,6 +61,7 @@ public final class KeyLocks {
         isReading = false;
         lockedRow = null;
         writtenRows = 0;
+        collectedBytes = 0;
         queues = readsOnlyItsRows && contendedStatements > 0;
         contendedStatements = Math.max(0, contendedStatements - 1);
     }
@@ -101,7 +107,20 @@ public final class KeyLocks {
             throw new KeySpaceException(
                     KeySpaceException.Kind.CONFLICT, "another transaction has changed a row of the statement");
         }
+        if (writtenRows > 1) {
+            collect(session, row);
+        }
         return needs;
+    }
+
+    private void collect(SessionLocal session, Row row) {
+        collectedBytes += row.getMemory();
+        if (collectedBytes > MAX_COLLECTED_BYTES && !KeySpaceTable.isForUpdate(session)) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.TOO_LARGE,
+                    "The statement changes more rows than fit the Java heap (-Xmx): it was stopped after "
+                            + Progress.counted(writtenRows, "row", "rows") + ".");
+        }
     }
 
     /** @param waitMs how long the current statement waits for the lock of a row */

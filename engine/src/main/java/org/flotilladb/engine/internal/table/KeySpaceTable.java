@@ -77,14 +77,15 @@ public class KeySpaceTable extends TableBase {
         this.numbers = mirror.tableResources().rowNumbers(physicalId);
         this.statistics = mirror.tableResources().statistics().of(physicalId);
         this.indexFactory = new IndexFactory(this, h2);
-        this.locker = new TableLocker(this, mirror, h2);
         this.references = new ForeignKeyLocks(this);
         this.writer = new TableWriter(this, h2, data.tableEngineParams, statistics, references);
+        this.locker = new TableLocker(this, mirror, h2, writer.job());
         this.rowSequences = mirror.rowSequences(this);
         this.lobs = new RowLobs(this);
         rows = new RowIndex(this, getId());
         indexes.add(rows);
         this.plannerStatistics = new PlannerStatistics(statistics, columns);
+        mirror.observer().created(this);
     }
 
     /** Returns the tables of a session's database whose rows are in the key space, without the catalog itself. */
@@ -139,7 +140,7 @@ public class KeySpaceTable extends TableBase {
         return rows;
     }
 
-    TypeInfo[] types() {
+    public TypeInfo[] types() {
         TypeInfo[] known = types;
         if (known == null) {
             known = new TypeInfo[columns.length];
@@ -276,7 +277,7 @@ public class KeySpaceTable extends TableBase {
      * H2 locks rows for a query only if the query is FOR UPDATE. NOWAIT and SKIP LOCKED need the locks also under
      * autocommit.
      */
-    private static boolean isForUpdate(SessionLocal session) {
+    static boolean isForUpdate(SessionLocal session) {
         Command command = session.getCurrentCommand();
         return command != null && command.isQuery();
     }
@@ -445,14 +446,7 @@ public class KeySpaceTable extends TableBase {
 
     /** Keeps all other sessions and processes from writing the table until the session's DDL statement has ended. */
     public void fence(SessionLocal session) {
-        if (physicalId == 0 || h2.isStarting()) {
-            return;
-        }
-        try {
-            state(session).fence(session, this);
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e);
-        }
+        locker.fence(session);
     }
 
     private void fenceForDefiner() {

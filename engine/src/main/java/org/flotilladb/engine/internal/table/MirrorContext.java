@@ -41,6 +41,7 @@ public abstract class MirrorContext {
     private volatile TransactionEndHook anchor;
     private volatile KeySpaceTable catalogTable;
     private volatile UserCode userCode;
+    private volatile DdlObserver observer = DdlObserver.NONE;
 
     /** Which kinds of code of users the catalog has at a version. */
     private record UserCode(long version, boolean hasFunctions, boolean hasTriggers) {}
@@ -124,6 +125,14 @@ public abstract class MirrorContext {
     SessionLocal definer() {
         KeySpaceTable table = catalogTable;
         return table == null ? null : table.exclusiveSession();
+    }
+
+    DdlObserver observer() {
+        return observer;
+    }
+
+    public void setObserver(DdlObserver next) {
+        observer = next;
     }
 
     /** Returns the indexes whose keys depend on the order of texts. */

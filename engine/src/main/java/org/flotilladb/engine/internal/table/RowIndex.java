@@ -292,6 +292,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         // H2 asks for the cost of this index in each plan, before it chooses an index.
         if (filters != null && filters[filter].getTable() == table) {
             PushdownCursor.install(filters[filter]);
+            regionTable.mirror().observer().plans(filters[filter]);
         }
         return COST_FACTOR
                 * getCostRangeIndex(

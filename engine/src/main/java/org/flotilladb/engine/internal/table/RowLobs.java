@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.codec.DataTypes;
 import org.flotilladb.engine.internal.codec.RowCodec;
@@ -11,17 +12,18 @@ import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
 import org.h2.result.Row;
 import org.h2.value.TypeInfo;
+import org.h2.value.Value;
 import org.h2.value.ValueLob;
 
 /**
  * Stores the LOBs of a table's rows. A row contains up to {@link RowCodec#MAX_LOB_BYTES} of its LOBs, and refers to the
  * others. Each of those belongs to one row: a copy of the row gets copies of its LOBs. Safe for many threads.
  */
-final class RowLobs {
+public final class RowLobs {
     private final KeySpaceTable table;
     private volatile int[] columns;
 
-    RowLobs(KeySpaceTable table) {
+    public RowLobs(KeySpaceTable table) {
         this.table = table;
     }
 
@@ -66,6 +68,20 @@ final class RowLobs {
     }
 
     private void store(SessionLocal session, Row oldRow, Row row) {
+        store(
+                oldRow,
+                row,
+                value ->
+                        storage().write(table.transaction(session), table.physicalId(), value, session::checkCanceled));
+    }
+
+    /** Like {@link #insert}, for a job that writes in transactions of its own. */
+    public void insertCopy(LobStorage storage, KeyTransaction transaction, Row row, Runnable checkCanceled) {
+        store(null, row, value -> storage.write(transaction, table.physicalId(), value, checkCanceled));
+    }
+
+    /** @param write stores a LOB outside the row, and returns the reference */
+    private void store(Row oldRow, Row row, Function<ValueLob, Value> write) {
         long heldBytes = 0;
         for (int column : columns()) {
             if (!(row.getValue(column) instanceof ValueLob value)) {
@@ -80,21 +96,27 @@ final class RowLobs {
                 heldBytes += sizeBytes;
                 row.setValue(column, RowCodec.inline(value));
             } else {
-                KeyTransaction transaction = table.transaction(session);
-                row.setValue(column, storage().write(transaction, table.physicalId(), value, session::checkCanceled));
+                row.setValue(column, write.apply(value));
             }
         }
     }
 
     /** Called before a row is deleted. */
     void remove(SessionLocal session, Row row) {
-        if (columns().length == 0 || !namesLobs(row)) {
+        if (columns().length > 0) {
+            remove(storage(), table.transaction(session), row);
+        }
+    }
+
+    /** Drops the LOBs to which a row refers. */
+    public void remove(LobStorage storage, KeyTransaction transaction, Row row) {
+        if (!namesLobs(row)) {
             return;
         }
         for (int column : columns()) {
             StoredLob lob = LobStorage.stored(row.getValue(column));
             if (lob != null) {
-                storage().drop(table.transaction(session), lob);
+                storage.drop(transaction, lob);
             }
         }
     }

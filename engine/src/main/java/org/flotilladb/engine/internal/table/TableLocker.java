@@ -3,8 +3,11 @@ package org.flotilladb.engine.internal.table;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.TableLock;
+import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
@@ -15,12 +18,20 @@ import org.h2.table.Table;
  * threads.
  */
 final class TableLocker {
+
+    /** A DDL statement that has to read a larger table runs as a job. */
+    private static final long MAX_SMALL_BYTES = 1 << 20;
+
     private final KeySpaceTable table;
     private final MirrorContext mirror;
     private final Database h2;
     private final TableLock lock;
 
-    TableLocker(KeySpaceTable table, MirrorContext mirror, Database h2) {
+    /** The job that changes the table, or 0. */
+    private final long job;
+
+    TableLocker(KeySpaceTable table, MirrorContext mirror, Database h2, long job) {
+        this.job = job;
         this.table = table;
         this.mirror = mirror;
         this.h2 = h2;
@@ -50,9 +61,16 @@ final class TableLocker {
         if (exclusive && ddl != null && ddl.looksForColumn()) {
             return false;
         }
+        if (exclusive && !isCatalog()) {
+            mirror.observer().locks(table);
+            checkNoJob(session);
+        }
         boolean fence =
                 exclusive && !isCatalog() && (H2CallContext.changesDefinition() || table.truncatesMany(session));
         if (fence) {
+            if (ddl != null && ddl.takeChanceForJob() && isLarge(session)) {
+                throw ddl.continueAsJob();
+            }
             if (ddl != null && ddl.isMovable() && takesLong(session)) {
                 throw ddl.leaveSharedMirror();
             }
@@ -93,6 +111,42 @@ final class TableLocker {
                 || (mirror.sessionCount() > 1
                         && !H2CallContext.removes()
                         && KeyRangeRemoval.areMany(session, table.transaction(session), table.prefix()));
+    }
+
+    private boolean isLarge(SessionLocal session) {
+        KeyCursor rows =
+                table.transaction(session).scan(table.rowsPrefix(), KeyBytes.after(table.rowsPrefix()), false, 0);
+        long sizeBytes = 0;
+        for (int count = 0; count <= DdlStatement.MAX_WRITES && sizeBytes <= MAX_SMALL_BYTES; count++) {
+            if (!rows.next()) {
+                return false;
+            }
+            sizeBytes += rows.value().length;
+        }
+        return true;
+    }
+
+    /** Implements {@link KeySpaceTable#fence}. */
+    void fence(SessionLocal session) {
+        if (isCatalog() || h2.isStarting()) {
+            return;
+        }
+        checkNoJob(session);
+        try {
+            mirror.state(session).fence(session, table);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
+    }
+
+    /** A job has planned with the present definition, and its change log would miss a TRUNCATE. */
+    private void checkNoJob(SessionLocal session) {
+        if (job != 0) {
+            DdlStatement ddl = mirror.state(session).pass().ddl();
+            throw ddl != null && ddl.canWaitForJob()
+                    ? ddl.waitForJob(job)
+                    : SqlErrorConverter.convert(DdlStatement.blockedBy(job));
+        }
     }
 
     void release(SessionLocal session) {

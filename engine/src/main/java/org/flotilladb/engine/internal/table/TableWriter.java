@@ -1,8 +1,10 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
+import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -29,6 +31,9 @@ final class TableWriter {
     private final LiveStatistics statistics;
     private final ForeignKeyLocks references;
 
+    /** Null unless a job changes the table. */
+    private final ChangeLog changeLog;
+
     TableWriter(
             KeySpaceTable table,
             Database h2,
@@ -40,6 +45,21 @@ final class TableWriter {
         this.engineParams = engineParams;
         this.statistics = statistics;
         this.references = references;
+        TableParameter parameter = table.physicalId() == 0 ? null : TableParameter.parse(engineParams.get(0));
+        this.changeLog = parameter == null || parameter.job() == 0
+                ? null
+                : new ChangeLog(table.mirror().databaseId(), parameter);
+    }
+
+    /** Returns the job that changes the table, or 0. */
+    long job() {
+        return changeLog == null ? 0 : changeLog.job();
+    }
+
+    private void log(SessionLocal session, Row oldRow, Row newRow) {
+        if (changeLog != null) {
+            changeLog.add(table.transaction(session), oldRow, newRow);
+        }
     }
 
     /** Runs writes that belong together. If one of them fails, all are undone. */
@@ -68,7 +88,12 @@ final class TableWriter {
                 index.add(session, row);
             }
             references.childWritten(session, null, row);
+            log(session, null, row);
         });
+        DdlStatement ddl = table.state(session).pass().ddl();
+        if (ddl != null) {
+            ddl.rowInserted();
+        }
     }
 
     void remove(SessionLocal session, Row row) {
@@ -78,6 +103,7 @@ final class TableWriter {
                 indexes.get(i).remove(session, row);
             }
             references.parentChanged(session, row, null);
+            log(session, row, null);
         });
         table.state(session).countRows(statistics, -1, 1);
     }
@@ -90,6 +116,7 @@ final class TableWriter {
             }
             references.childWritten(session, oldRow, newRow);
             references.parentChanged(session, oldRow, newRow);
+            log(session, oldRow, newRow);
         });
         table.state(session).countRows(statistics, 0, 1);
     }
@@ -136,6 +163,7 @@ final class TableWriter {
                     }
                 }
                 references.childWritten(session, oldRow, newRow);
+                log(session, oldRow, newRow);
             });
             table.state(session).countRows(statistics, 0, 1);
         }

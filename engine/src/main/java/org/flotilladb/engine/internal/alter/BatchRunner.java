@@ -1,0 +1,117 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.SQLException;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.ConflictBackoff;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.message.DbException;
+
+/**
+ * Runs the small transactions of a job. Each commits the checkpoint with its writes, so no batch is lost or repeated, and
+ * a former owner commits nothing. Used by the thread of the job.
+ */
+final class BatchRunner {
+
+    private static final int MAX_CONFLICTS = 20;
+
+    /** The work of one transaction. It may run again, and changes only the checkpoint that it receives. */
+    interface Batch {
+        void run(KeyTransaction transaction, ChangeCheckpoint next, int maxKeys) throws SQLException;
+    }
+
+    private final AutonomousTransactions transactions;
+    private final LeasedJob job;
+    private ChangeCheckpoint state;
+    private int maxKeys = KeyBatch.MAX_KEYS;
+    private long commits;
+
+    BatchRunner(AutonomousTransactions transactions, LeasedJob job) {
+        this.transactions = transactions;
+        this.job = job;
+    }
+
+    /** Reads the committed checkpoint. It is unknown after an error. */
+    void load() {
+        state = ChangeCheckpoint.of(job.checkpoint());
+        if (state == null) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.CLOSED, "A newer release must continue job " + job.id() + ".");
+        }
+    }
+
+    /** Returns the last committed checkpoint, which the caller must not change. */
+    ChangeCheckpoint state() {
+        return state;
+    }
+
+    ChangeCheckpoint copyOfState() {
+        return ChangeCheckpoint.of(state.toBytes());
+    }
+
+    long commits() {
+        return commits;
+    }
+
+    /** Runs a batch after the pause that the load of the cluster requires. */
+    void runPaced(Batch batch) throws SQLException {
+        try (OwnedJob.Step step = job.step()) {
+            run(batch);
+        }
+    }
+
+    void run(Batch batch) throws SQLException {
+        for (int conflicts = 0; ; ) {
+            job.checkRunning();
+            try {
+                commit(batch);
+                return;
+            } catch (SQLException | KeySpaceException | DbException e) {
+                KeySpaceException cause = SqlErrorConverter.find(e, KeySpaceException.class);
+                KeySpaceException.Kind kind = cause == null ? null : cause.kind();
+                if (kind == KeySpaceException.Kind.TOO_LARGE && maxKeys > 1) {
+                    maxKeys /= 2;
+                } else if (kind == KeySpaceException.Kind.CONFLICT && ++conflicts < MAX_CONFLICTS) {
+                    ConflictBackoff.pause(conflicts);
+                } else {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void commit(Batch batch) throws SQLException {
+        ChangeCheckpoint next = copyOfState();
+        KeyTransaction transaction = transactions.reader();
+        boolean isCommitted = false;
+        try {
+            batch.run(transaction, next, maxKeys);
+            job.save(transaction, next.toBytes());
+            transaction.commit();
+            isCommitted = true;
+        } finally {
+            if (!isCommitted) {
+                transaction.rollback();
+            }
+        }
+        state = next;
+        commits++;
+    }
+
+    /** Runs reads at one timestamp. */
+    <T> T read(Reads<T> reads) throws SQLException {
+        KeyTransaction reader = transactions.reader();
+        try {
+            return reads.run(reader);
+        } finally {
+            reader.rollback();
+        }
+    }
+
+    interface Reads<T> {
+        T run(KeyTransaction reader) throws SQLException;
+    }
+}

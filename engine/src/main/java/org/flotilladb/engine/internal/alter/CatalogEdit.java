@@ -1,0 +1,110 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.util.Map;
+import java.util.Set;
+import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.TransactionMode;
+
+/**
+ * One change of the catalog by a job. It holds the lock on the catalog from its creation. All sessions, also those of this
+ * process, treat it like a DDL statement of another process. Used by one thread.
+ */
+final class CatalogEdit implements AutoCloseable {
+
+    private static final long FENCE_TIMEOUT_MS = 10_000;
+
+    private final FlotillaDatabase database;
+    private final KeyTransaction transaction;
+    private final SchemaChange change;
+    private boolean isCommitted;
+
+    CatalogEdit(FlotillaDatabase database, long lockTimeoutMs) {
+        this.database = database;
+        this.transaction = database.keySpace()
+                .begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, true, lockTimeoutMs));
+        MirrorVersion version = new MirrorVersion(database.transactions(), database.id());
+        try {
+            version.changedTo(StoredNumber.of(transaction.lock(CatalogKeys.catalogVersion(database.id()))));
+        } catch (RuntimeException e) {
+            transaction.rollback();
+            throw e;
+        }
+        this.change = SchemaChange.byJob(version);
+        transaction.beginStatement();
+    }
+
+    KeyTransaction transaction() {
+        return transaction;
+    }
+
+    /** Rejects the open transactions that write these tables, and makes new ones wait. */
+    void fence(Set<Long> tables) {
+        tables.forEach(table -> change.fence(table, FENCE_TIMEOUT_MS));
+        change.announce();
+    }
+
+    /** Locks the record of a job. Later reads see everything that is committed now. */
+    void lockJob(long job) {
+        transaction.lock(CatalogKeys.job(database.id(), job));
+        transaction.beginStatement();
+    }
+
+    void drop(byte[] prefix) {
+        KeyRangeRemoval.dropRange(transaction, prefix);
+    }
+
+    void dropTable(long table) {
+        drop(CatalogKeys.tablePrefix(database.id(), table));
+        database.lobs().dropTable(transaction, table);
+    }
+
+    /** Records that the entries of an index were dropped as a range, so that no index gets its id. */
+    void retireIndexId(long id) {
+        byte[] key = CatalogKeys.droppedIndexes(database.id());
+        transaction.put(key, StoredNumber.toBytes(Math.max(id, StoredNumber.of(transaction.get(key)))));
+    }
+
+    /**
+     * Writes the catalog of a dry run, and drops the keys of the tables and indexes that it no longer has.
+     *
+     * @param table the number of the table that the statement has changed or created
+     */
+    void adopt(DryRun run, Map<Long, TableShape> before, long table) {
+        run.writeCatalog(transaction, table);
+        Map<Long, TableShape> after = TableShape.ofAll(run);
+        before.forEach((number, old) -> {
+            if (!after.containsKey(number)) {
+                dropTable(number);
+                return;
+            }
+            old.indexes().forEach((prefix, id) -> {
+                if (!after.get(number).indexes().containsKey(prefix)) {
+                    drop(prefix);
+                    retireIndexId(id);
+                }
+            });
+        });
+    }
+
+    void commit() {
+        change.announce();
+        change.complete(transaction);
+        transaction.commit();
+        isCommitted = true;
+        change.raiseEpoch();
+    }
+
+    @Override
+    public void close() {
+        if (!isCommitted) {
+            transaction.rollback();
+            change.withdraw();
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.codec.TableParameter;
+import org.flotilladb.engine.internal.job.JobRecord;
+import org.flotilladb.engine.internal.table.ChangeLog;
+
+/** The stored state of a schema change. Each of its transactions commits a new one. Not thread-safe. */
+final class ChangeCheckpoint {
+
+    private static final int FORMAT = 1;
+
+    /** Checkpoints store the names. */
+    enum Phase {
+        /** The job converts the existing rows. */
+        COPY,
+        /** The job converts the rows in the change log, and then commits the new catalog. */
+        CATCH_UP,
+        /** The new catalog is committed. The job checks the existing rows against its new foreign keys. */
+        VALIDATE
+    }
+
+    final JobStatement statement;
+
+    /** The number of the table that the statement changes; 0 for CREATE TABLE AS. */
+    long sourceTable;
+
+    /** The number for a new table, or for the copy of the table. */
+    long newTable;
+
+    /** See {@link CatalogCopy#reserveIds}. */
+    long idsAbove;
+
+    boolean allowsMainColumn = true;
+
+    /** See {@link ChangePlan#layout}. */
+    String layout = "";
+
+    /** The prefixes of the keys that the job writes: those of the new table, or of the new indexes. */
+    List<byte[]> hiddenPrefixes = List.of();
+
+    /** The highest id of a new index in the table itself, or 0. */
+    long highestIndex;
+
+    Phase phase = Phase.COPY;
+
+    /** The key of the first row that this phase has not read; empty at its beginning. */
+    byte[] nextKey = {};
+
+    long rowsDone;
+
+    /** How often the query of CREATE TABLE AS has begun. */
+    long queryRuns;
+
+    /** The records of the sequences that the statement creates. They are in no key before the end. */
+    List<byte[]> sequences = List.of();
+
+    /** The names of the foreign keys to validate. */
+    List<String> foreignKeys = List.of();
+
+    ChangeCheckpoint(JobStatement statement) {
+        this.statement = statement;
+    }
+
+    void begin(Phase next) {
+        phase = next;
+        nextKey = new byte[0];
+        rowsDone = 0;
+    }
+
+    ChangeLog changeLog(long database, long job) {
+        return new ChangeLog(database, new TableParameter(sourceTable, job));
+    }
+
+    byte[] toBytes() {
+        RowWriter out = new RowWriter();
+        out.number(FORMAT);
+        statement.write(out);
+        List.of(sourceTable, newTable, idsAbove, allowsMainColumn ? 1L : 0L, rowsDone, queryRuns, highestIndex)
+                .forEach(out::number);
+        JobRecord.write(out, layout);
+        JobRecord.write(out, phase.name());
+        out.block(nextKey);
+        write(out, hiddenPrefixes, out::block);
+        write(out, sequences, out::block);
+        write(out, foreignKeys, name -> JobRecord.write(out, name));
+        return out.toBytes();
+    }
+
+    /** Returns null for the format of a newer release. */
+    static ChangeCheckpoint of(byte[] stored) {
+        RowReader in = new RowReader(stored);
+        if (in.number() != FORMAT) {
+            return null;
+        }
+        ChangeCheckpoint state = new ChangeCheckpoint(JobStatement.read(in));
+        state.sourceTable = in.number();
+        state.newTable = in.number();
+        state.idsAbove = in.number();
+        state.allowsMainColumn = in.number() == 1;
+        state.rowsDone = in.number();
+        state.queryRuns = in.number();
+        state.highestIndex = in.number();
+        state.layout = JobRecord.read(in);
+        state.phase = Phase.valueOf(JobRecord.read(in));
+        state.nextKey = in.block();
+        state.hiddenPrefixes = read(in, in::block);
+        state.sequences = read(in, in::block);
+        state.foreignKeys = read(in, () -> JobRecord.read(in));
+        return state;
+    }
+
+    private static <T> void write(RowWriter out, List<T> items, Consumer<T> writer) {
+        out.number(items.size());
+        items.forEach(writer);
+    }
+
+    private static <T> List<T> read(RowReader in, Supplier<T> reader) {
+        return Stream.generate(reader).limit(in.count()).toList();
+    }
+}

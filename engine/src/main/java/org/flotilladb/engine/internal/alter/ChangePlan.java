@@ -1,0 +1,231 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.SQLException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.table.EntryIndex;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.api.ErrorCode;
+import org.h2.constraint.Constraint;
+import org.h2.constraint.ConstraintCheck;
+import org.h2.constraint.ConstraintReferential;
+import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
+import org.h2.result.Row;
+import org.h2.result.SearchRow;
+import org.h2.table.Column;
+import org.h2.table.IndexColumn;
+import org.h2.util.HasSQL;
+import org.h2.value.ValueNull;
+
+/**
+ * The difference between the catalog before and after a statement's {@link DryRun}: what a job has to write and to check
+ * for each row. Used by one thread.
+ */
+final class ChangePlan implements AutoCloseable {
+
+    private final DryRun run;
+    private final JobStatement statement;
+    private final Map<Long, TableShape> before;
+    private final Map<Long, TableShape> after;
+
+    /** Null for CREATE TABLE AS. */
+    private final TableShape source;
+
+    /** The table after the statement. Null if the statement has changed none. */
+    private final KeySpaceTable target;
+
+    /** Null unless the table is copied. */
+    private final RowConversion conversion;
+
+    private final List<EntryIndex> newIndexes;
+    private final List<Constraint> newConstraints;
+
+    /** The columns that become NOT NULL in a table that is not copied. */
+    private final List<Column> newlyRequired;
+
+    private ChangePlan(DryRun run, ChangeCheckpoint state) throws SQLException {
+        this.run = run;
+        this.statement = state.statement;
+        this.before = TableShape.ofAll(run);
+        run.execute(statement.definition());
+        this.after = TableShape.ofAll(run);
+        this.source = statement.query() == null ? before.get(run.watcher().changedTable()) : null;
+        Map<Long, KeySpaceTable> tables = run.tables();
+        this.target = tables.getOrDefault(state.newTable, source == null ? null : tables.get(source.number()));
+        this.conversion = source != null && writesRows()
+                ? RowConversion.of(source, target, run.watcher().copyFilter())
+                : null;
+        this.newIndexes = target == null
+                ? List.of()
+                : TableShape.entryIndexes(target)
+                        .filter(index -> writesRows() || !source.indexes().containsKey(index.prefix()))
+                        .toList();
+        this.newConstraints = target == null || statement.hasKeyword("NOCHECK")
+                ? List.of()
+                : TableShape.ownConstraints(target)
+                        .filter(each -> source == null || !source.constraints().contains(each.getName()))
+                        .toList();
+        this.newlyRequired = target == null || writesRows()
+                ? List.of()
+                : Stream.of(target.getColumns())
+                        .filter(column ->
+                                !column.isNullable() && source.nullable().contains(column.getName()))
+                        .toList();
+        run.continueSequences(state.sequences);
+    }
+
+    /** Runs the statement of a job on the catalog that a transaction reads. Throws its errors. */
+    static ChangePlan of(FlotillaDatabase database, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
+        DryRun run = new DryRun(database, reader, state);
+        boolean isPlanned = false;
+        try {
+            ChangePlan plan = new ChangePlan(run, state);
+            isPlanned = true;
+            return plan;
+        } finally {
+            if (!isPlanned) {
+                run.close();
+            }
+        }
+    }
+
+    DryRun run() {
+        return run;
+    }
+
+    Map<Long, TableShape> before() {
+        return before;
+    }
+
+    TableShape source() {
+        return source;
+    }
+
+    KeySpaceTable target() {
+        return target;
+    }
+
+    List<EntryIndex> newIndexes() {
+        return newIndexes;
+    }
+
+    /** Returns whether the job fills a new table. Otherwise it writes at most index entries. */
+    boolean writesRows() {
+        return target != null && !before.containsKey(target.physicalId());
+    }
+
+    /** Returns their names, with the schema. */
+    List<String> newForeignKeys() {
+        return newConstraints.stream()
+                .filter(ConstraintReferential.class::isInstance)
+                .map(each -> each.getSQL(HasSQL.DEFAULT_SQL_FLAGS))
+                .toList();
+    }
+
+    /** Returns whether the statement needs the rows, and a job can process them one by one. */
+    boolean suitsJob() {
+        if (target == null || run.watcher().createdTables().size() > 1 || changesOtherKeys()) {
+            return false;
+        }
+        if (source == null) {
+            return newForeignKeys().isEmpty();
+        }
+        return writesRows()
+                ? conversion != null && !statement.hasKeyword("ROWNUM")
+                : !newIndexes.isEmpty() || !newConstraints.isEmpty() || !newlyRequired.isEmpty() || !keepsRowNumbers();
+    }
+
+    /** In some modes, a foreign key creates a unique index in its parent. */
+    private boolean changesOtherKeys() {
+        return after.values().stream()
+                .anyMatch(shape -> shape.number() != target.physicalId()
+                        && !(before.containsKey(shape.number())
+                                && before.get(shape.number()).covers(shape)));
+    }
+
+    /** Returns whether each row keeps its number. The change log names rows by their numbers. */
+    boolean keepsRowNumbers() {
+        if (source == null || target == null || target.getMainIndexColumn() == SearchRow.ROWID_INDEX) {
+            return true;
+        }
+        int main = target.getMainIndexColumn();
+        return conversion == null
+                ? main == source.mainColumn()
+                : source.mainColumn() != SearchRow.ROWID_INDEX && conversion.copies(source.mainColumn(), main);
+    }
+
+    /** Returns the prefixes of the keys that the job writes. */
+    List<byte[]> hiddenPrefixes() {
+        return writesRows()
+                ? List.of(target.prefix())
+                : newIndexes.stream().map(EntryIndex::prefix).toList();
+    }
+
+    /**
+     * Describes all that the written keys and the checks depend on. Each dry run of a job must have the same layout, although
+     * other DDL statements may change the catalog in between.
+     */
+    String layout() {
+        if (target == null) {
+            return "";
+        }
+        StringBuilder text = new StringBuilder()
+                .append(source == null ? 0 : source.number())
+                .append(" to ")
+                .append(target.physicalId())
+                .append(" by ")
+                .append(target.getMainIndexColumn())
+                .append(" reading ")
+                .append(run.watcher().readTables());
+        for (Column column : target.getColumns()) {
+            text.append('\n').append(column.getName()).append(' ');
+            column.getType().getSQL(text, HasSQL.DEFAULT_SQL_FLAGS).append(column.isNullable() ? "" : " NOT NULL");
+        }
+        for (EntryIndex index : newIndexes) {
+            text.append('\n')
+                    .append(HexFormat.of().formatHex(index.prefix()))
+                    .append(' ')
+                    .append(index.getUniqueColumnCount())
+                    .append(' ');
+            IndexColumn.writeColumns(text, index.getIndexColumns(), HasSQL.DEFAULT_SQL_FLAGS);
+        }
+        if (!newIndexes.isEmpty() && run.textOrder() != null) {
+            text.append('\n').append(HexFormat.of().formatHex(run.textOrder()));
+        }
+        return text.append('\n')
+                .append(newConstraints.size())
+                .append(" constraints")
+                .toString();
+    }
+
+    /** Returns a row of the table as it is after the statement. Throws if it violates the new definition. */
+    Row convert(SessionLocal session, Row sourceRow) {
+        Row row = conversion == null ? sourceRow : conversion.convert(session, sourceRow);
+        check(session, row);
+        return row;
+    }
+
+    /** Throws if a new row violates a new NOT NULL or CHECK constraint. */
+    void check(SessionLocal session, Row row) {
+        for (Column column : newlyRequired) {
+            if (row.getValue(column.getColumnId()) == ValueNull.INSTANCE) {
+                throw DbException.get(ErrorCode.COLUMN_CONTAINS_NULL_VALUES_1, column.getTraceSQL());
+            }
+        }
+        for (Constraint constraint : newConstraints) {
+            if (constraint instanceof ConstraintCheck) {
+                constraint.checkRow(session, target, null, row);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        run.close();
+    }
+}

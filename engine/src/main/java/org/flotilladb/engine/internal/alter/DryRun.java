@@ -1,0 +1,191 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.h2.StatementTraits;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.sequence.SequenceBlocks;
+import org.flotilladb.engine.internal.sequence.SequenceRequest;
+import org.flotilladb.engine.internal.sequence.SequenceTurns;
+import org.flotilladb.engine.internal.table.DdlObserver;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.message.DbException;
+
+/**
+ * The database on a {@link ScratchKeySpace}, with a session of the job's user. H2 runs DDL statements here, checks the
+ * user's rights, and computes the new catalog. Its objects then convert and check the rows. Used by one thread.
+ */
+final class DryRun implements AutoCloseable {
+
+    private final long databaseId;
+    private final CatalogCopy catalog;
+    private final ScratchKeySpace space;
+    private final FlotillaDatabase database;
+    private final SqlSession session;
+    private final StatementWatcher watcher;
+
+    /** The keys of the sequences that the statements have created, restarted or dropped. */
+    private final TreeSet<byte[]> ownSequences = new TreeSet<>(Arrays::compareUnsigned);
+
+    /** @param reader reads the catalog */
+    DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
+        this.databaseId = real.id();
+        this.catalog = new CatalogCopy(databaseId, reader);
+        this.space = new ScratchKeySpace(real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove));
+        this.watcher = new StatementWatcher(state.allowsMainColumn);
+        this.database = real.openOn(space, state.statement.databaseSettings());
+        boolean isOpen = false;
+        try {
+            database.lobs().cleaner().close();
+            this.session = database.connectAuthenticated(state.statement.user(), Map.of());
+            state.statement.applyTo(h2());
+            isOpen = true;
+        } finally {
+            if (!isOpen) {
+                database.close();
+            }
+        }
+    }
+
+    SessionLocal h2() {
+        try {
+            return (SessionLocal) ((JdbcConnection) session.connection()).getSession();
+        } catch (SQLException e) {
+            throw DbException.convert(e);
+        }
+    }
+
+    CatalogCopy catalog() {
+        return catalog;
+    }
+
+    StatementWatcher watcher() {
+        return watcher;
+    }
+
+    /** Returns the present tables, by their numbers. */
+    Map<Long, KeySpaceTable> tables() {
+        Map<Long, KeySpaceTable> tables = new TreeMap<>();
+        KeySpaceTable.all(h2()).forEach(table -> tables.put(table.physicalId(), table));
+        return tables;
+    }
+
+    /** Returns the numbers of the tables whose writers a real run would have fenced. */
+    Set<Long> fencedTables() {
+        int at = CatalogKeys.tables(databaseId).length;
+        return space.fences().stream()
+                .map(prefix -> KeyBytes.numberAt(prefix, at))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the record of the order of texts, which the first index on texts creates, or null. */
+    byte[] textOrder() {
+        return space.keys().get(CatalogKeys.keyRules(databaseId));
+    }
+
+    /** Runs a DDL statement on empty tables. */
+    void execute(String sql) throws SQLException {
+        CatalogMirror.of(h2()).setObserver(watcher);
+        session.execute(sql, connection -> {
+            try (Statement statement = connection.createStatement()) {
+                return statement.execute(sql);
+            }
+        });
+        CatalogMirror.of(h2()).setObserver(DdlObserver.NONE);
+        // The statement may have retired its mirror. The session moves with its next statement.
+        session.execute(null, connection -> null);
+        ownSequences.addAll(changedKeys(CatalogKeys.sequences(databaseId)));
+    }
+
+    private Set<byte[]> changedKeys(byte[] prefix) {
+        TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+        keys.addAll(catalog.withPrefix(prefix).keySet());
+        keys.addAll(CatalogCopy.withPrefix(space.keys(), prefix).keySet());
+        keys.removeIf(key -> Arrays.equals(catalog.get(key), space.keys().get(key)));
+        return keys;
+    }
+
+    /**
+     * Runs work that evaluates expressions or queries with {@link #h2}. The work runs once.
+     *
+     * @param reader reads the rows of all tables
+     * @param sql the text that may name sequences
+     */
+    <T> T evaluate(KeyTransaction reader, String sql, SqlSession.SqlWork<T> work) throws SQLException {
+        Map<byte[], byte[]> sequences = catalog.withPrefix(CatalogKeys.sequences(databaseId));
+        space.connect(reader, key -> sequences.containsKey(key) && !ownSequences.contains(key));
+        try {
+            return session.execute(null, connection -> {
+                SequenceBlocks blocks = CatalogMirror.of(h2()).sequences();
+                boolean takesValues = StatementTraits.of(sql).asksSequences();
+                try (SequenceTurns.Turn turn = takesValues
+                        ? blocks.turn(h2(), blocks.records().named(sql), SequenceRequest.Values.MANY)
+                        : null) {
+                    return work.run(connection);
+                } catch (SQLException e) {
+                    // The session would run the work again after some SQLExceptions.
+                    throw DbException.convert(e);
+                }
+            });
+        } finally {
+            session.rollback();
+        }
+    }
+
+    /** Returns the records of the new sequences, which are beyond all values taken so far. */
+    List<byte[]> newSequences() {
+        return ownSequences.stream()
+                .map(space.keys()::get)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Continues the new sequences where another dry run of the same statement has stopped. */
+    void continueSequences(List<byte[]> records) {
+        Iterator<byte[]> next = records.iterator();
+        ownSequences.stream()
+                .filter(key -> space.keys().containsKey(key) && next.hasNext())
+                .forEach(key -> space.keys().put(key, next.next()));
+    }
+
+    /** Writes the changes of the catalog to the real key space. The transaction has locked the catalog before this dry run. */
+    void writeCatalog(KeyTransaction change, long tableNumber) {
+        TreeSet<byte[]> keys = new TreeSet<>(ownSequences);
+        Stream.of(
+                        CatalogKeys.catalogRows(databaseId),
+                        CatalogKeys.mainColumnRefused(databaseId, tableNumber),
+                        CatalogKeys.keyRules(databaseId))
+                .forEach(prefix -> keys.addAll(changedKeys(prefix)));
+        for (byte[] key : keys) {
+            byte[] value = space.keys().get(key);
+            if (value == null) {
+                change.delete(key);
+            } else {
+                change.put(key, value);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        session.close();
+        database.close();
+    }
+}

@@ -1,0 +1,129 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.h2.DdlKind;
+import org.flotilladb.engine.internal.job.JobRecord;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.h2.engine.Mode;
+import org.h2.engine.SessionLocal;
+import org.h2.mode.DefaultNullOrdering;
+import org.h2.util.TimeZoneProvider;
+
+/**
+ * A DDL statement with the settings of its session, so that every process reads the text in the same way.
+ *
+ * @param databaseSettings those of the URL
+ * @param searchPath empty if the session has none
+ * @param nonKeywords null if the session has none
+ */
+record JobStatement(
+        String sql,
+        String user,
+        Map<String, String> databaseSettings,
+        String mode,
+        String nullOrdering,
+        String schema,
+        List<String> searchPath,
+        String timeZone,
+        BitSet nonKeywords,
+        boolean variableBinary,
+        boolean truncatesLargeLength) {
+
+    static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {
+        String[] searchPath = session.getSchemaSearchPath();
+        return new JobStatement(
+                sql,
+                session.getUser().getName(),
+                database.settings(),
+                session.getMode().getName(),
+                session.getDatabase().getDefaultNullOrdering().name(),
+                session.getCurrentSchemaName(),
+                searchPath == null ? List.of() : List.of(searchPath),
+                session.currentTimeZone().getId(),
+                session.getNonKeywords(),
+                session.isVariableBinary(),
+                session.isTruncateLargeLength());
+    }
+
+    void applyTo(SessionLocal session) {
+        session.getDatabase().setMode(Mode.getInstance(mode));
+        session.getDatabase().setDefaultNullOrdering(DefaultNullOrdering.valueOf(nullOrdering));
+        session.setCurrentSchemaName(schema);
+        session.setSchemaSearchPath(searchPath.isEmpty() ? null : searchPath.toArray(String[]::new));
+        session.setTimeZone(TimeZoneProvider.ofId(timeZone));
+        session.setNonKeywords(nonKeywords);
+        session.setVariableBinary(variableBinary);
+        session.setTruncateLargeLength(truncatesLargeLength);
+    }
+
+    /** Returns the query of CREATE TABLE AS, or null for another statement. */
+    String query() {
+        return DdlKind.createsTable(sql) ? DdlKind.queryOfTable(withoutSemicolon()) : null;
+    }
+
+    /** Returns the statement that changes only the catalog, if all tables are empty. */
+    String definition() {
+        String query = query();
+        return query == null ? sql : sql.substring(0, sql.lastIndexOf(query)) + query + "\nWITH NO DATA";
+    }
+
+    private String withoutSemicolon() {
+        int end = SqlScanner.code(sql).indexOf(';');
+        return end < 0 ? sql : sql.substring(0, end);
+    }
+
+    boolean hasKeyword(String word) {
+        return Pattern.compile("\\b" + word + "\\b", Pattern.CASE_INSENSITIVE)
+                .matcher(SqlScanner.code(sql))
+                .find();
+    }
+
+    void write(RowWriter out) {
+        List.of(sql, user).forEach(text -> JobRecord.write(out, text));
+        out.number(databaseSettings.size());
+        databaseSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
+        List.of(mode, nullOrdering, schema).forEach(text -> JobRecord.write(out, text));
+        out.number(searchPath.size());
+        searchPath.forEach(name -> JobRecord.write(out, name));
+        JobRecord.write(out, timeZone);
+        out.block(nonKeywords == null ? new byte[0] : nonKeywords.toByteArray());
+        out.number(variableBinary ? 1 : 0);
+        out.number(truncatesLargeLength ? 1 : 0);
+    }
+
+    static JobStatement read(RowReader in) {
+        return new JobStatement(
+                JobRecord.read(in),
+                JobRecord.read(in),
+                readSettings(in),
+                JobRecord.read(in),
+                JobRecord.read(in),
+                JobRecord.read(in),
+                Stream.generate(() -> JobRecord.read(in)).limit(in.count()).toList(),
+                JobRecord.read(in),
+                readBits(in),
+                in.number() == 1,
+                in.number() == 1);
+    }
+
+    private static Map<String, String> readSettings(RowReader in) {
+        Map<String, String> settings = new TreeMap<>();
+        for (int left = in.count(); left > 0; left--) {
+            settings.put(JobRecord.read(in), JobRecord.read(in));
+        }
+        return settings;
+    }
+
+    private static BitSet readBits(RowReader in) {
+        BitSet bits = BitSet.valueOf(in.block());
+        return bits.isEmpty() ? null : bits;
+    }
+}

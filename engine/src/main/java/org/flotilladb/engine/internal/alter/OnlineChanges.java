@@ -1,0 +1,254 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.internal.catalog.DdlStatement;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.JobProgress;
+import org.flotilladb.engine.internal.job.JobRecord;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
+import org.h2.index.Index;
+import org.h2.message.DbException;
+
+/**
+ * Runs a DDL statement as a job, and waits for jobs. A database has one schema change at a time. One object serves all
+ * attempts of one statement. Used by the thread of the session.
+ */
+public final class OnlineChanges {
+
+    private static final long POLL_MS = 100;
+
+    /** How long a cancelled statement waits for the end of its job. */
+    private static final long MAX_UNDO_NS = 30_000_000_000L;
+
+    private static final int MAX_DESCRIPTION_LENGTH = 1000;
+
+    private final FlotillaDatabase database;
+    private final JobRegistry jobs;
+    private final long deadlineNs;
+
+    /** @param timeoutMs how long the statement waits for other jobs and DDL statements */
+    public OnlineChanges(FlotillaDatabase database, long timeoutMs) {
+        this.database = database;
+        this.jobs = database.jobs();
+        this.deadlineNs = System.nanoTime() + timeoutMs * 1_000_000L;
+    }
+
+    /**
+     * Runs a statement as a job, and returns at its end.
+     *
+     * @return false if the statement needs no job, cannot be one, or has an error. Nothing was changed then
+     */
+    public boolean run(String sql, SessionLocal session) throws SQLException {
+        JobStatement statement = JobStatement.of(sql, database, session);
+        while (true) {
+            ChangeCheckpoint state = new ChangeCheckpoint(statement);
+            LeasedJob job = null;
+            List<JobRecord> others;
+            try (CatalogEdit edit =
+                    new CatalogEdit(database, Math.max(1, (deadlineNs - System.nanoTime()) / 1_000_000L))) {
+                CatalogCopy catalog = new CatalogCopy(database.id(), edit.transaction());
+                state.newTable = reserveTable(database);
+                state.idsAbove = catalog.reserveIds();
+                if (!plan(edit, state)) {
+                    return false;
+                }
+                others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
+                if (others.isEmpty()) {
+                    job = start(edit, catalog, state);
+                }
+            }
+            if (job != null) {
+                follow(job, session);
+                return true;
+            }
+            await(others.get(0).id(), session);
+        }
+    }
+
+    static long reserveTable(FlotillaDatabase database) {
+        return database.transactions().advance(CatalogKeys.nextTable(database.id()), 1, 1);
+    }
+
+    /** Completes the first checkpoint. Returns false if the statement does not suit a job. */
+    private boolean plan(CatalogEdit edit, ChangeCheckpoint state) {
+        try (ChangePlan plan = ChangePlan.of(database, edit.transaction(), state)) {
+            if (!plan.suitsJob()) {
+                return false;
+            }
+            if (!plan.keepsRowNumbers()) {
+                // The primary key gets an index of its own instead.
+                state.allowsMainColumn = false;
+                return plan(edit, state);
+            }
+            state.sourceTable = plan.source() == null ? 0 : plan.source().number();
+            state.layout = plan.layout();
+            state.hiddenPrefixes = plan.hiddenPrefixes();
+            state.highestIndex = plan.writesRows()
+                    ? 0
+                    : plan.newIndexes().stream().mapToLong(Index::getId).max().orElse(0);
+            state.foreignKeys = plan.newForeignKeys();
+            return true;
+        } catch (SQLException e) {
+            // The session runs the statement itself, and reports its error.
+            return false;
+        }
+    }
+
+    /** Commits the job. From then on, all writers of its table fill the change log. */
+    private LeasedJob start(CatalogEdit edit, CatalogCopy catalog, ChangeCheckpoint state) {
+        long id = jobs.reserveId(JobKind.SCHEMA_CHANGE);
+        if (state.sourceTable != 0) {
+            edit.fence(Set.of(state.sourceTable));
+            catalog.rowsWithJob(state.sourceTable, id).forEach(edit.transaction()::put);
+        }
+        String sql = state.statement.sql().strip();
+        String description = sql.substring(0, Math.min(sql.length(), MAX_DESCRIPTION_LENGTH));
+        LeasedJob job = jobs.record(
+                edit.transaction(), id, JobKind.SCHEMA_CHANGE, description, state.statement.user(), state.toBytes());
+        try {
+            edit.commit();
+        } finally {
+            // The commit may succeed without a response, and this process may lose the job and outlive its next owner.
+            jobs.watchSchemaChanges();
+        }
+        return jobs.own(job);
+    }
+
+    /** Continues a job that this process has taken over. Returns at once. */
+    public static void continueJob(FlotillaDatabase database, LeasedJob job) {
+        CompletableFuture<SQLException> unused = runInBackground(database, job);
+    }
+
+    /** The job has its own thread, because the requests of a cancelled statement's thread fail. */
+    private static CompletableFuture<SQLException> runInBackground(FlotillaDatabase database, LeasedJob job) {
+        return CompletableFuture.supplyAsync(() -> new SchemaJob(database, job).run(), work -> {
+            Thread thread = new Thread(null, work, "flotilla-job-" + job.id(), 0, false);
+            thread.setDaemon(true);
+            thread.start();
+        });
+    }
+
+    /** Reports the progress of the statement's job, and returns or throws at its end. */
+    private void follow(LeasedJob job, SessionLocal session) throws SQLException {
+        CompletableFuture<SQLException> end = runInBackground(database, job);
+        try {
+            while (!hasEnded(end, POLL_MS * 1_000_000L)) {
+                checkCanceled(session);
+                Progress.tell(() -> describe(job));
+            }
+        } catch (RuntimeException e) {
+            job.cancel();
+            if (!hasEnded(end, MAX_UNDO_NS) || end.join() != null) {
+                throw e;
+            }
+        }
+        if (end.join() != null) {
+            awaitOutcome(job.id(), end.join(), session);
+        }
+    }
+
+    private static boolean hasEnded(CompletableFuture<SQLException> end, long timeoutNs) {
+        // Unlike get, join ignores an interrupt, and keeps it for the caller.
+        return end.handle((outcome, failure) -> true)
+                .completeOnTimeout(false, timeoutNs, TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    private static void checkCanceled(SessionLocal session) {
+        session.checkCanceled();
+        if (Thread.currentThread().isInterrupted()) {
+            throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
+        }
+    }
+
+    private static String describe(LeasedJob job) {
+        JobProgress progress = job.progressNow();
+        return "Job " + job.id() + ": " + progress.phase()
+                + (progress.done() == 0 ? "" : ", " + Progress.counted(progress.done(), "row", "rows"))
+                + (progress.remainingMs() == 0 ? "" : ", about " + (progress.remainingMs() + 999) / 1000 + " s left");
+    }
+
+    /** Only the record shows the outcome after an error: the last commit may have succeeded, or another process continues. */
+    private void awaitOutcome(long id, SQLException failure, SessionLocal session) throws SQLException {
+        JobRecord record;
+        try {
+            if (SqlErrorConverter.kind(failure) == KeySpaceException.Kind.CLOSED) {
+                throw SqlErrorConverter.find(failure, KeySpaceException.class);
+            }
+            record = awaitEnd(id, session, () -> false);
+            database.keySpace().raiseCatalogEpoch();
+        } catch (KeySpaceException e) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                    "The statement runs as job " + id + ", whose outcome is unknown (" + e.getMessage()
+                            + "). Any process that" + " has the database open continues the job: see FLOTILLA.JOBS.",
+                    e);
+        }
+        if (record == null || record.error().equals(failure.getMessage())) {
+            throw failure;
+        }
+        switch (record.state()) {
+            case CANCELLED ->
+                throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "Job " + id + " was cancelled.");
+            case FAILED ->
+                throw new SQLException(record.error(), failure.getSQLState(), failure.getErrorCode(), failure);
+            default -> {
+                // The job has succeeded.
+            }
+        }
+    }
+
+    /** Waits for the job of another statement. Fails with LOCK_TIMEOUT. */
+    public void await(long job, SessionLocal session) {
+        if (System.nanoTime() - deadlineNs > 0) {
+            throw DdlStatement.blockedBy(job);
+        }
+        awaitEnd(job, session, () -> System.nanoTime() - deadlineNs > 0);
+    }
+
+    /** Returns the record, or null if the history no longer has it. */
+    private JobRecord awaitEnd(long job, SessionLocal session, BooleanSupplier isLate) {
+        while (true) {
+            JobRecord record = jobs.find(job);
+            if (record == null || record.hasEnded()) {
+                return record;
+            }
+            if (isLate.getAsBoolean()) {
+                throw DdlStatement.blockedBy(job);
+            }
+            Progress.tell(() -> "Waiting for job " + job);
+            LockSupport.parkNanos(POLL_MS * 1_000_000L);
+            checkCanceled(session);
+        }
+    }
+
+    /** Returns the prefixes of the keys that belong to unfinished jobs, and so far to no table or index. */
+    public static List<byte[]> hiddenPrefixes(CatalogMirror mirror, KeyTransaction reader) {
+        List<byte[]> prefixes = new ArrayList<>();
+        for (JobRecord job : mirror.jobs().unfinished(reader, JobKind.SCHEMA_CHANGE)) {
+            ChangeCheckpoint state = ChangeCheckpoint.of(job.checkpoint());
+            if (state != null && state.phase != ChangeCheckpoint.Phase.VALIDATE) {
+                prefixes.addAll(state.hiddenPrefixes);
+                prefixes.add(state.changeLog(mirror.databaseId(), job.id()).prefix());
+            }
+        }
+        return prefixes;
+    }
+}

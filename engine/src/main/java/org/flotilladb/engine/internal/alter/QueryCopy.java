@@ -1,0 +1,118 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcResultSet;
+import org.h2.message.DbException;
+import org.h2.result.ResultInterface;
+import org.h2.result.Row;
+import org.h2.result.SearchRow;
+import org.h2.table.Column;
+import org.h2.value.Value;
+
+/** Fills the table of CREATE TABLE AS with the rows of its query, which reads at one timestamp. Used by the thread of the job. */
+final class QueryCopy {
+
+    private final ChangePlan plan;
+    private final KeySpaceTable target;
+    private final BatchRunner batches;
+    private final LeasedJob job;
+    private final RowCopier copier;
+    private final SessionLocal session;
+
+    QueryCopy(FlotillaDatabase database, ChangePlan plan, BatchRunner batches, LeasedJob job) {
+        this.plan = plan;
+        this.target = plan.target();
+        this.batches = batches;
+        this.job = job;
+        this.copier = new RowCopier(database, plan, batches.state(), job);
+        this.session = plan.run().h2();
+    }
+
+    /** @param snapshot has read the catalog of the plan */
+    void run(KeyTransaction snapshot) throws SQLException {
+        JobStatement statement = batches.state().statement;
+        session.setLazyQueryExecution(true);
+        plan.run().evaluate(snapshot, statement.sql(), connection -> {
+            try (Statement query = connection.createStatement();
+                    ResultSet rows = query.executeQuery(statement.query())) {
+                copy(rows.unwrap(JdbcResultSet.class).getResult());
+            }
+            return null;
+        });
+        batches.run((transaction, next, maxKeys) -> next.begin(ChangeCheckpoint.Phase.CATCH_UP));
+    }
+
+    private void copy(ResultInterface result) throws SQLException {
+        List<Row> pending = new ArrayList<>();
+        long pendingBytes = 0;
+        for (long number = 1; result.next(); number++) {
+            Row row = newRow(result.currentRow(), number);
+            pending.add(row);
+            pendingBytes +=
+                    Stream.of(row.getValueList()).mapToLong(Value::getMemory).sum();
+            if (pending.size() == KeyBatch.MAX_KEYS || pendingBytes >= KeyBatch.MAX_BYTES) {
+                write(pending);
+                pendingBytes = 0;
+            }
+        }
+        write(pending);
+    }
+
+    private Row newRow(Value[] values, long number) {
+        Row row = target.getTemplateRow();
+        Column[] columns = target.getVisibleColumns();
+        for (int i = 0; i < columns.length; i++) {
+            row.setValue(columns[i].getColumnId(), values[i]);
+        }
+        target.convertInsertRow(session, row, null);
+        plan.check(session, row);
+        int main = target.getMainIndexColumn();
+        row.setKey(main == SearchRow.ROWID_INDEX ? number : row.getValue(main).getLong());
+        return row;
+    }
+
+    /** Writes the rows, and empties the list. */
+    private void write(List<Row> rows) throws SQLException {
+        while (!rows.isEmpty()) {
+            long doneBefore = batches.state().rowsDone;
+            job.progress("copying rows", doneBefore, 0);
+            batches.runPaced((transaction, next, maxKeys) -> {
+                List<Row> batch = rows.subList(0, Math.min(rows.size(), maxKeys));
+                if (target.getMainIndexColumn() != SearchRow.ROWID_INDEX) {
+                    checkPrimaryKeys(transaction, batch);
+                }
+                copier.add(transaction, batch);
+                next.rowsDone += batch.size();
+                next.sequences = plan.run().newSequences();
+            });
+            rows.subList(0, (int) (batches.state().rowsDone - doneBefore)).clear();
+        }
+    }
+
+    private void checkPrimaryKeys(KeyTransaction transaction, List<Row> rows) {
+        List<byte[]> stored = transaction.getAll(
+                rows.stream().map(row -> target.rowKey(row.getKey())).toList());
+        Set<Long> numbers = new HashSet<>();
+        for (int i = 0; i < rows.size(); i++) {
+            Row row = rows.get(i);
+            if (stored.get(i) != null || !numbers.add(row.getKey())) {
+                throw DbException.get(
+                        ErrorCode.DUPLICATE_KEY_1,
+                        "PRIMARY KEY ON " + target.getTraceSQL() + " VALUES (" + row.getKey() + ")");
+            }
+        }
+    }
+}

@@ -1,0 +1,305 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.message.DbException;
+import org.h2.result.SearchRow;
+import org.h2.util.HasSQL;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a schema change from its last checkpoint to its end, or removes what it has written. After an error of the cluster
+ * it continues from the checkpoint, as another process would after a crash. Used by the thread of the job.
+ */
+final class SchemaJob {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SchemaJob.class);
+
+    private static final long LOCK_TIMEOUT_MS = 10_000;
+
+    /** After this time without a commit, this process leaves the job to the others. */
+    private static final long MAX_STALLED_NS = 120_000_000_000L;
+
+    private static final int MAX_QUERY_RUNS = 5;
+
+    private static final Set<KeySpaceException.Kind> TEMPORARY = Set.of(
+            KeySpaceException.Kind.CONFLICT,
+            KeySpaceException.Kind.LOCK_TIMEOUT,
+            KeySpaceException.Kind.UNAVAILABLE,
+            KeySpaceException.Kind.UNKNOWN_OUTCOME,
+            KeySpaceException.Kind.STALE_SCHEMA);
+
+    private interface Attempt {
+        void run() throws SQLException;
+    }
+
+    private final FlotillaDatabase database;
+    private final LeasedJob job;
+    private final BatchRunner batches;
+
+    SchemaJob(FlotillaDatabase database, LeasedJob job) {
+        this.database = database;
+        this.job = job;
+        this.batches = new BatchRunner(database.transactions(), job);
+    }
+
+    /**
+     * Runs the job, and releases it. Its record then shows the outcome, unless the job is left to another process.
+     *
+     * @return the error that has ended the job in this process, or null
+     */
+    SQLException run() {
+        try {
+            SQLException failure = repeat(this::advance);
+            KeySpaceException.Kind kind = failure == null ? null : SqlErrorConverter.kind(failure);
+            if (failure != null && kind != KeySpaceException.Kind.CLOSED && !isTemporary(failure)) {
+                SQLException second = repeat(() -> undo(failure));
+                LOG.debug("Job {} of {} has ended here", job.id(), database.name(), second == null ? failure : second);
+            }
+            return failure;
+        } finally {
+            job.close();
+        }
+    }
+
+    /** Returns null, a permanent error, or the last temporary one. */
+    private SQLException repeat(Attempt attempt) {
+        long commits = batches.commits();
+        long progressNs = System.nanoTime();
+        for (int failures = 1; ; failures++) {
+            SQLException failure;
+            try {
+                batches.load();
+                attempt.run();
+                return null;
+            } catch (SQLException e) {
+                failure = e;
+            } catch (KeySpaceException e) {
+                failure = SqlErrorConverter.convert(e).getSQLException();
+            } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+                failure = DbException.convert(e).getSQLException();
+            }
+            if (batches.commits() != commits) {
+                commits = batches.commits();
+                progressNs = System.nanoTime();
+            }
+            if (!isTemporary(failure) || System.nanoTime() - progressNs > MAX_STALLED_NS) {
+                return failure;
+            }
+            LockSupport.parkNanos(Math.min(failures, 100) * 10_000_000L);
+        }
+    }
+
+    private static boolean isTemporary(SQLException e) {
+        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        return kind != null && TEMPORARY.contains(kind);
+    }
+
+    private void advance() throws SQLException {
+        job.checkRunning();
+        if (batches.state().phase != ChangeCheckpoint.Phase.VALIDATE) {
+            if (batches.state().sourceTable == 0) {
+                createTable();
+            } else {
+                changeTable();
+            }
+            if (batches.state().foreignKeys.isEmpty()) {
+                return;
+            }
+            batches.load();
+        }
+        validateForeignKeys();
+        job.finish();
+    }
+
+    private void validateForeignKeys() throws SQLException {
+        try {
+            new ForeignKeyValidation(database, batches, job).run();
+        } catch (DbException e) {
+            if (batches.state().highestIndex > 0
+                    || batches.state().hiddenPrefixes.isEmpty()) {
+                throw e;
+            }
+            SQLException cause = e.getSQLException();
+            throw new SQLException(
+                    cause.getMessage() + "\nThe new column remains, without its foreign key.",
+                    cause.getSQLState(),
+                    cause.getErrorCode(),
+                    cause);
+        }
+    }
+
+    private void changeTable() throws SQLException {
+        try (ChangePlan plan = batches.read(this::plan)) {
+            TableCopy copy = new TableCopy(database, plan, batches, job);
+            copy.copyRows();
+            if (plan.writesRows()) {
+                database.statistics().analyze(batches.state().newTable);
+            }
+            copy.catchUp();
+            switchCatalog(copy::finish);
+        }
+    }
+
+    private void createTable() throws SQLException {
+        if (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
+            beginQuery();
+            batches.read(snapshot -> {
+                try (ChangePlan plan = plan(snapshot)) {
+                    new QueryCopy(database, plan, batches, job).run(snapshot);
+                    return null;
+                }
+            });
+        }
+        database.statistics().analyze(batches.state().newTable);
+        switchCatalog(() -> {});
+    }
+
+    /** The snapshot of an earlier run is gone, so the query begins again with a new table. */
+    private void beginQuery() throws SQLException {
+        if (batches.state().queryRuns == MAX_QUERY_RUNS) {
+            throw refused("its query was interrupted " + MAX_QUERY_RUNS + " times");
+        }
+        batches.run((transaction, next, maxKeys) -> {
+            next.queryRuns++;
+            if (next.rowsDone > 0) {
+                KeyRangeRemoval.dropRange(transaction, CatalogKeys.tablePrefix(database.id(), next.newTable));
+                database.lobs().dropTable(transaction, next.newTable);
+                next.begin(ChangeCheckpoint.Phase.COPY);
+                next.newTable = OnlineChanges.reserveTable(database);
+                next.sequences = List.of();
+                try (ChangePlan plan = ChangePlan.of(database, transaction, next)) {
+                    next.layout = plan.layout();
+                    next.hiddenPrefixes = plan.hiddenPrefixes();
+                }
+            }
+        });
+    }
+
+    /** Runs the statement on the present catalog. Throws unless the result fits the keys that the job has written. */
+    private ChangePlan plan(KeyTransaction reader) throws SQLException {
+        ChangePlan plan = ChangePlan.of(database, reader, batches.state());
+        if (!plan.suitsJob() || !plan.layout().equals(batches.state().layout)) {
+            plan.close();
+            throw refused("another DDL statement has changed an object that it uses");
+        }
+        return plan;
+    }
+
+    private KeySpaceException refused(String reason) {
+        return new KeySpaceException(
+                KeySpaceException.Kind.REFUSED,
+                "Job " + job.id() + " has changed nothing, because " + reason + ": run the statement again.");
+    }
+
+    /** Commits the new catalog. Writers wait from the fence to the commit. */
+    private void switchCatalog(Attempt lastPass) throws SQLException {
+        job.progress("switching", 0, 0);
+        long source = batches.state().sourceTable;
+        boolean isCopied;
+        try (CatalogEdit edit = new CatalogEdit(database, LOCK_TIMEOUT_MS);
+                ChangePlan plan = plan(edit.transaction())) {
+            isCopied = source != 0 && plan.writesRows();
+            Set<Long> tables = plan.run().fencedTables();
+            tables.retainAll(plan.before().keySet());
+            if (source != 0) {
+                tables.add(source);
+            }
+            edit.fence(tables);
+            lastPass.run();
+            edit.lockJob(job.id());
+            ChangeCheckpoint next = batches.copyOfState();
+            plan.run().continueSequences(next.sequences);
+            edit.adopt(plan.run(), plan.before(), plan.target().physicalId());
+            if (plan.writesRows()) {
+                continueRowNumbers(edit.transaction(), plan.target());
+            } else {
+                edit.drop(next.changeLog(database.id(), job.id()).prefix());
+            }
+            if (next.foreignKeys.isEmpty()) {
+                job.finish(edit.transaction());
+            } else {
+                next.begin(ChangeCheckpoint.Phase.VALIDATE);
+                job.save(edit.transaction(), next.toBytes());
+            }
+            edit.commit();
+        }
+        if (isCopied) {
+            database.tableResources().forget(source);
+        }
+    }
+
+    private void continueRowNumbers(KeyTransaction transaction, KeySpaceTable table) {
+        byte[] last = KeyBatch.lastKey(transaction, table.rowsPrefix());
+        if (last != null && table.getMainIndexColumn() == SearchRow.ROWID_INDEX) {
+            transaction.put(
+                    CatalogKeys.rowNumbers(database.id(), table.physicalId()),
+                    StoredNumber.toBytes(Math.max(0, table.rowNumber(last)) + 1));
+        }
+    }
+
+    /** Removes the keys or the foreign keys of the job, and records its failure, in one transaction. */
+    private void undo(SQLException failure) throws SQLException {
+        job.progress("undoing", 0, 0);
+        ChangeCheckpoint state = batches.state();
+        boolean isSwitched = state.phase == ChangeCheckpoint.Phase.VALIDATE;
+        try (CatalogEdit edit = new CatalogEdit(database, LOCK_TIMEOUT_MS)) {
+            edit.transaction().makesRoom();
+            if (isSwitched) {
+                dropForeignKeys(edit, state);
+            } else {
+                dropHiddenKeys(edit, state);
+            }
+            edit.lockJob(job.id());
+            job.fail(
+                    edit.transaction(),
+                    failure.getMessage(),
+                    SqlErrorConverter.kind(failure) == KeySpaceException.Kind.CANCELLED);
+            edit.commit();
+        }
+        if (!isSwitched) {
+            database.tableResources().forget(state.newTable);
+        }
+    }
+
+    private void dropHiddenKeys(CatalogEdit edit, ChangeCheckpoint state) {
+        if (state.sourceTable != 0) {
+            edit.fence(Set.of(state.sourceTable));
+            new CatalogCopy(database.id(), edit.transaction())
+                    .rowsWithJob(state.sourceTable, 0)
+                    .forEach(edit.transaction()::put);
+            edit.drop(state.changeLog(database.id(), job.id()).prefix());
+        }
+        state.hiddenPrefixes.forEach(edit::drop);
+        edit.retireIndexId(state.highestIndex);
+        database.lobs().dropTable(edit.transaction(), state.newTable);
+    }
+
+    private void dropForeignKeys(CatalogEdit edit, ChangeCheckpoint state) throws SQLException {
+        try (DryRun run = new DryRun(database, edit.transaction(), state)) {
+            Map<Long, TableShape> before = TableShape.ofAll(run);
+            List<String> drops = ForeignKeyValidation.find(run, state).stream()
+                    .map(each -> "ALTER TABLE " + each.getTable().getSQL(HasSQL.DEFAULT_SQL_FLAGS) + " DROP CONSTRAINT "
+                            + each.getSQL(HasSQL.DEFAULT_SQL_FLAGS))
+                    .toList();
+            for (String sql : drops) {
+                run.execute(sql);
+            }
+            edit.fence(run.fencedTables());
+            edit.adopt(run, before, state.newTable);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package org.flotilladb.engine.internal.alter;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.function.Predicate;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.TransactionMode;
+
+/**
+ * A private copy of a database's catalog, on which H2 can run a DDL statement without any effect. At first all tables
+ * are empty. After {@link #connect}, expressions and queries read the real tables and take values of the real sequences.
+ * Used by one thread at a time.
+ */
+final class ScratchKeySpace implements KeySpace {
+
+    private final KeySpace real;
+    private final NavigableMap<byte[], byte[]> keys;
+    private final List<byte[]> fences = new ArrayList<>();
+    private Predicate<byte[]> isSharedSequence = key -> false;
+    private KeyTransaction tables;
+    private long epoch = 1;
+
+    /** @param keys the content, which the key space changes */
+    ScratchKeySpace(KeySpace real, NavigableMap<byte[], byte[]> keys) {
+        this.real = real;
+        this.keys = keys;
+    }
+
+    NavigableMap<byte[], byte[]> keys() {
+        return keys;
+    }
+
+    /** Returns the prefixes for which a fence was raised. */
+    List<byte[]> fences() {
+        return fences;
+    }
+
+    /**
+     * @param reader reads the real tables from now on
+     * @param sharedSequences accepts the keys of the sequences that other sessions use, too
+     */
+    void connect(KeyTransaction reader, Predicate<byte[]> sharedSequences) {
+        tables = reader;
+        isSharedSequence = sharedSequences;
+    }
+
+    /** Returns the transaction that reads a key of a real table, or null if the key is no such key. */
+    KeyTransaction readerOf(byte[] key) {
+        return CatalogKeys.isMetadata(key) ? null : tables;
+    }
+
+    boolean isSharedSequence(byte[] key) {
+        return isSharedSequence.test(key);
+    }
+
+    @Override
+    public KeyTransaction begin(TransactionMode mode) {
+        return new ScratchTransaction(this, () -> real.begin(mode));
+    }
+
+    @Override
+    public long catalogEpoch(boolean fresh) {
+        return epoch;
+    }
+
+    @Override
+    public void raiseCatalogEpoch() {
+        epoch++;
+    }
+
+    @Override
+    public void raiseFence(byte[] prefix, long waitMs) {
+        fences.add(prefix);
+    }
+
+    @Override
+    public boolean isInMemory() {
+        return real.isInMemory();
+    }
+
+    @Override
+    public boolean isProtected() {
+        return real.isProtected();
+    }
+
+    @Override
+    public void split(byte[] key) {
+        real.split(key);
+    }
+
+    @Override
+    public List<KeyRange> ranges(byte[] start, byte[] end) {
+        return real.ranges(start, end);
+    }
+
+    @Override
+    public List<NodeCounter> status() {
+        return real.status();
+    }
+
+    @Override
+    public ClusterAdmin clusterAdmin() {
+        return real.clusterAdmin();
+    }
+
+    @Override
+    public void close() {}
+}
