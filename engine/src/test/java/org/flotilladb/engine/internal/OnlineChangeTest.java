@@ -259,7 +259,7 @@ class OnlineChangeTest {
                 "ALTER TABLE t ADD COLUMN n BIGINT DEFAULT NEXT VALUE FOR shared");
         run(other, "INSERT INTO t(id) VALUES (0)");
         assertJobs("DONE;DONE");
-        check(other, "SELECT COUNT(DISTINCT serial), COUNT(DISTINCT n) FROM t", "301,301");
+        check(other, "SELECT COUNT(DISTINCT serial), MAX(serial), COUNT(DISTINCT n) FROM t", "301,301,301");
         check(other, "SELECT COUNT(*) FROM t JOIN taken USING (n)", "0");
     }
 

@@ -6,6 +6,7 @@ import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.message.DbException;
@@ -24,19 +25,21 @@ final class BatchRunner {
     }
 
     private final AutonomousTransactions transactions;
+    private final long databaseId;
     private final LeasedJob job;
     private ChangeCheckpoint state;
     private int maxKeys = KeyBatch.MAX_KEYS;
     private long commits;
 
-    BatchRunner(AutonomousTransactions transactions, LeasedJob job) {
-        this.transactions = transactions;
+    BatchRunner(FlotillaDatabase database, LeasedJob job) {
+        this.transactions = database.transactions();
+        this.databaseId = database.id();
         this.job = job;
     }
 
     /** Reads the committed checkpoint. It is unknown after an error. */
     void load() {
-        state = ChangeCheckpoint.of(job.checkpoint());
+        state = ChangeCheckpoint.of(databaseId, job.checkpoint());
         if (state == null) {
             throw new KeySpaceException(
                     KeySpaceException.Kind.CLOSED, "A newer release must continue job " + job.id() + ".");
@@ -46,10 +49,6 @@ final class BatchRunner {
     /** Returns the last committed checkpoint, which the caller must not change. */
     ChangeCheckpoint state() {
         return state;
-    }
-
-    ChangeCheckpoint copyOfState() {
-        return ChangeCheckpoint.of(state.toBytes());
     }
 
     long commits() {
@@ -84,7 +83,7 @@ final class BatchRunner {
     }
 
     private void commit(Batch batch) throws SQLException {
-        ChangeCheckpoint next = copyOfState();
+        ChangeCheckpoint next = state.copy();
         KeyTransaction transaction = transactions.reader();
         boolean isCommitted = false;
         try {

@@ -1,9 +1,12 @@
 package org.flotilladb.engine.internal.alter;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TableParameter;
@@ -24,6 +27,9 @@ final class ChangeCheckpoint {
         /** The new catalog is committed. The job checks the existing rows against its new foreign keys. */
         VALIDATE
     }
+
+    /** The stored keys omit it, because a restored database may have another number. */
+    private final long database;
 
     final JobStatement statement;
 
@@ -63,8 +69,13 @@ final class ChangeCheckpoint {
     /** The names of the foreign keys to validate. */
     List<String> foreignKeys = List.of();
 
-    ChangeCheckpoint(JobStatement statement) {
+    ChangeCheckpoint(long database, JobStatement statement) {
+        this.database = database;
         this.statement = statement;
+    }
+
+    ChangeCheckpoint copy() {
+        return of(database, toBytes());
     }
 
     void begin(Phase next) {
@@ -73,7 +84,7 @@ final class ChangeCheckpoint {
         rowsDone = 0;
     }
 
-    ChangeLog changeLog(long database, long job) {
+    ChangeLog changeLog(long job) {
         return new ChangeLog(database, new TableParameter(sourceTable, job));
     }
 
@@ -85,20 +96,20 @@ final class ChangeCheckpoint {
                 .forEach(out::number);
         JobRecord.write(out, layout);
         JobRecord.write(out, phase.name());
-        out.block(nextKey);
-        write(out, hiddenPrefixes, out::block);
+        writeKey(out, nextKey);
+        write(out, hiddenPrefixes, prefix -> writeKey(out, prefix));
         write(out, sequences, out::block);
         write(out, foreignKeys, name -> JobRecord.write(out, name));
         return out.toBytes();
     }
 
     /** Returns null for the format of a newer release. */
-    static ChangeCheckpoint of(byte[] stored) {
+    static ChangeCheckpoint of(long database, byte[] stored) {
         RowReader in = new RowReader(stored);
         if (in.number() != FORMAT) {
             return null;
         }
-        ChangeCheckpoint state = new ChangeCheckpoint(JobStatement.read(in));
+        ChangeCheckpoint state = new ChangeCheckpoint(database, JobStatement.read(in));
         state.sourceTable = in.number();
         state.newTable = in.number();
         state.idsAbove = in.number();
@@ -108,11 +119,22 @@ final class ChangeCheckpoint {
         state.highestIndex = in.number();
         state.layout = JobRecord.read(in);
         state.phase = Phase.valueOf(JobRecord.read(in));
-        state.nextKey = in.block();
-        state.hiddenPrefixes = read(in, in::block);
+        state.nextKey = state.readKey(in);
+        state.hiddenPrefixes = read(in, () -> state.readKey(in));
         state.sequences = read(in, in::block);
         state.foreignKeys = read(in, () -> JobRecord.read(in));
         return state;
+    }
+
+    private void writeKey(RowWriter out, byte[] key) {
+        out.block(key.length == 0 ? key : Arrays.copyOfRange(key, CatalogKeys.tables(database).length, key.length));
+    }
+
+    private byte[] readKey(RowReader in) {
+        byte[] rest = in.block();
+        return rest.length == 0
+                ? rest
+                : new KeyBytes(CatalogKeys.tables(database)).addAll(rest).toBytes();
     }
 
     private static <T> void write(RowWriter out, List<T> items, Consumer<T> writer) {

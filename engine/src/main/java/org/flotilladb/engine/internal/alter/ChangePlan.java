@@ -188,7 +188,7 @@ final class ChangePlan implements AutoCloseable {
         }
         for (EntryIndex index : newIndexes) {
             text.append('\n')
-                    .append(HexFormat.of().formatHex(index.prefix()))
+                    .append(index.getId())
                     .append(' ')
                     .append(index.getUniqueColumnCount())
                     .append(' ');

@@ -50,7 +50,7 @@ final class DryRun implements AutoCloseable {
         this.catalog = new CatalogCopy(databaseId, reader);
         this.space = new ScratchKeySpace(real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove));
         this.watcher = new StatementWatcher(state.allowsMainColumn);
-        this.database = real.openOn(space, state.statement.databaseSettings());
+        this.database = real.openOn(space, state.statement.nameSettings());
         boolean isOpen = false;
         try {
             database.lobs().cleaner().close();
@@ -155,6 +155,11 @@ final class DryRun implements AutoCloseable {
                 .map(space.keys()::get)
                 .filter(Objects::nonNull)
                 .toList();
+    }
+
+    /** Ends the use of sequences without a gap. Nothing may be evaluated afterwards. */
+    void returnUnusedValues() {
+        CatalogMirror.of(h2()).sequences().returnAll();
     }
 
     /** Continues the new sequences where another dry run of the same statement has stopped. */

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.alter;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -20,14 +21,14 @@ import org.h2.util.TimeZoneProvider;
 /**
  * A DDL statement with the settings of its session, so that every process reads the text in the same way.
  *
- * @param databaseSettings those of the URL
+ * @param nameSettings the settings of the URL for the letter case of names
  * @param searchPath empty if the session has none
  * @param nonKeywords null if the session has none
  */
 record JobStatement(
         String sql,
         String user,
-        Map<String, String> databaseSettings,
+        Map<String, String> nameSettings,
         String mode,
         String nullOrdering,
         String schema,
@@ -37,12 +38,16 @@ record JobStatement(
         boolean variableBinary,
         boolean truncatesLargeLength) {
 
+    /** Other settings of H2 can run code, and any client of the database can write a job. */
+    private static final Set<String> NAME_SETTINGS =
+            Set.of("DATABASE_TO_UPPER", "DATABASE_TO_LOWER", "CASE_INSENSITIVE_IDENTIFIERS");
+
     static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {
         String[] searchPath = session.getSchemaSearchPath();
         return new JobStatement(
                 sql,
                 session.getUser().getName(),
-                database.settings(),
+                onlyForNames(database.settings()),
                 session.getMode().getName(),
                 session.getDatabase().getDefaultNullOrdering().name(),
                 session.getCurrentSchemaName(),
@@ -51,6 +56,12 @@ record JobStatement(
                 session.getNonKeywords(),
                 session.isVariableBinary(),
                 session.isTruncateLargeLength());
+    }
+
+    private static Map<String, String> onlyForNames(Map<String, String> settings) {
+        Map<String, String> kept = new TreeMap<>(settings);
+        kept.keySet().retainAll(NAME_SETTINGS);
+        return kept;
     }
 
     void applyTo(SessionLocal session) {
@@ -88,8 +99,8 @@ record JobStatement(
 
     void write(RowWriter out) {
         List.of(sql, user).forEach(text -> JobRecord.write(out, text));
-        out.number(databaseSettings.size());
-        databaseSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
+        out.number(nameSettings.size());
+        nameSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
         List.of(mode, nullOrdering, schema).forEach(text -> JobRecord.write(out, text));
         out.number(searchPath.size());
         searchPath.forEach(name -> JobRecord.write(out, name));
@@ -119,7 +130,7 @@ record JobStatement(
         for (int left = in.count(); left > 0; left--) {
             settings.put(JobRecord.read(in), JobRecord.read(in));
         }
-        return settings;
+        return onlyForNames(settings);
     }
 
     private static BitSet readBits(RowReader in) {

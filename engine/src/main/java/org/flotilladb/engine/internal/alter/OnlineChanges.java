@@ -58,7 +58,7 @@ public final class OnlineChanges {
     public boolean run(String sql, SessionLocal session) throws SQLException {
         JobStatement statement = JobStatement.of(sql, database, session);
         while (true) {
-            ChangeCheckpoint state = new ChangeCheckpoint(statement);
+            ChangeCheckpoint state = new ChangeCheckpoint(database.id(), statement);
             LeasedJob job = null;
             List<JobRecord> others;
             try (CatalogEdit edit =
@@ -243,10 +243,10 @@ public final class OnlineChanges {
     public static List<byte[]> hiddenPrefixes(CatalogMirror mirror, KeyTransaction reader) {
         List<byte[]> prefixes = new ArrayList<>();
         for (JobRecord job : mirror.jobs().unfinished(reader, JobKind.SCHEMA_CHANGE)) {
-            ChangeCheckpoint state = ChangeCheckpoint.of(job.checkpoint());
+            ChangeCheckpoint state = ChangeCheckpoint.of(mirror.databaseId(), job.checkpoint());
             if (state != null && state.phase != ChangeCheckpoint.Phase.VALIDATE) {
                 prefixes.addAll(state.hiddenPrefixes);
-                prefixes.add(state.changeLog(mirror.databaseId(), job.id()).prefix());
+                prefixes.add(state.changeLog(job.id()).prefix());
             }
         }
         return prefixes;

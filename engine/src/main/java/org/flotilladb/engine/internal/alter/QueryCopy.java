@@ -52,7 +52,11 @@ final class QueryCopy {
             }
             return null;
         });
-        batches.run((transaction, next, maxKeys) -> next.begin(ChangeCheckpoint.Phase.CATCH_UP));
+        plan.run().returnUnusedValues();
+        batches.run((transaction, next, maxKeys) -> {
+            next.sequences = plan.run().newSequences();
+            next.begin(ChangeCheckpoint.Phase.CATCH_UP);
+        });
     }
 
     private void copy(ResultInterface result) throws SQLException {

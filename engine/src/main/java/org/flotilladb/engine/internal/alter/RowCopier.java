@@ -54,7 +54,7 @@ final class RowCopier {
         this.checkCanceled = job::checkRunning;
         boolean hasSource = plan.source() != null;
         this.sourceRows = hasSource ? CatalogKeys.rows(database.id(), state.sourceTable) : null;
-        this.changeLog = hasSource ? state.changeLog(database.id(), job.id()) : null;
+        this.changeLog = hasSource ? state.changeLog(job.id()) : null;
     }
 
     /** Copies the rows of a batch that was read from the table. */

@@ -53,7 +53,7 @@ final class SchemaJob {
     SchemaJob(FlotillaDatabase database, LeasedJob job) {
         this.database = database;
         this.job = job;
-        this.batches = new BatchRunner(database.transactions(), job);
+        this.batches = new BatchRunner(database, job);
     }
 
     /**
@@ -221,13 +221,13 @@ final class SchemaJob {
             edit.fence(tables);
             lastPass.run();
             edit.lockJob(job.id());
-            ChangeCheckpoint next = batches.copyOfState();
+            ChangeCheckpoint next = batches.state().copy();
             plan.run().continueSequences(next.sequences);
             edit.adopt(plan.run(), plan.before(), plan.target().physicalId());
             if (plan.writesRows()) {
                 continueRowNumbers(edit.transaction(), plan.target());
             } else {
-                edit.drop(next.changeLog(database.id(), job.id()).prefix());
+                edit.drop(next.changeLog(job.id()).prefix());
             }
             if (next.foreignKeys.isEmpty()) {
                 job.finish(edit.transaction());
@@ -281,7 +281,7 @@ final class SchemaJob {
             new CatalogCopy(database.id(), edit.transaction())
                     .rowsWithJob(state.sourceTable, 0)
                     .forEach(edit.transaction()::put);
-            edit.drop(state.changeLog(database.id(), job.id()).prefix());
+            edit.drop(state.changeLog(job.id()).prefix());
         }
         state.hiddenPrefixes.forEach(edit::drop);
         edit.retireIndexId(state.highestIndex);

@@ -31,7 +31,7 @@ final class TableCopy {
         this.batches = batches;
         this.job = job;
         this.copier = new RowCopier(database, plan, state, job);
-        this.changeLog = state.changeLog(database.id(), job.id());
+        this.changeLog = state.changeLog(job.id());
         this.sourceRows = CatalogKeys.rows(database.id(), state.sourceTable);
         this.sql = state.statement.sql();
     }
@@ -76,6 +76,11 @@ final class TableCopy {
     /** Empties the change log of a fenced table. */
     void finish() throws SQLException {
         pass("switching", false);
+        plan.run().returnUnusedValues();
+        if (!plan.run().newSequences().isEmpty()) {
+            batches.run(
+                    (transaction, next, maxKeys) -> next.sequences = plan.run().newSequences());
+        }
     }
 
     /** Processes the entries that the change log has now, and returns their number. */

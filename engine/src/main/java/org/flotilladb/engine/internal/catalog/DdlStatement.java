@@ -5,6 +5,7 @@ import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.DdlKind;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -178,7 +179,13 @@ public final class DdlStatement {
 
     /** Called for each row that the statement inserts. Ends a CREATE TABLE AS with many rows. */
     public void rowInserted() {
-        if (++insertedRows > MAX_WRITES && canBeJob && repeatable && DdlKind.createsTable(sql)) {
+        // The values that this attempt has taken from sequences would be lost, so such a statement goes on while it
+        // fits.
+        if (++insertedRows == MAX_WRITES + 1
+                && canBeJob
+                && repeatable
+                && DdlKind.createsTable(sql)
+                && !StatementTraits.of(sql).asksSequences()) {
             throw continueAsJob();
         }
     }

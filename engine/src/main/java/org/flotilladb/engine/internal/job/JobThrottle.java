@@ -18,14 +18,35 @@ final class JobThrottle {
     private static final long IDLE_SLICE_NS = 2_000_000_000L;
     private static final long MIN_PAUSE_NS = 50_000_000L;
 
-    /** Shorter than the time after which a job that makes no progress looks interrupted. */
+    /** After a slow step, the job still continues soon. */
     private static final long MAX_PAUSE_NS = 5_000_000_000L;
 
     /** Below this rate, the activity may be leases and statistics. */
     private static final double MIN_LOAD_PER_SECOND = 100;
 
-    /** The weight of the newest measurement of the loss. */
-    private static final double SMOOTHING = 0.25;
+    /** A load may miss one short pause, for example during a garbage collection. */
+    private static final int QUIET_PAUSES = 2;
+
+    /** With each slice, earlier measurements keep this share of their weight. */
+    private static final double DECAY = 0.9;
+
+    /** A load with more reads at timestamps for each statement cannot be measured, because the job reads, too. */
+    private static final int MAX_READS_PER_STATEMENT = 10;
+
+    /** Events per second. A single slice is too short for that. */
+    private static final class SmoothedRate {
+        private double events;
+        private double seconds;
+
+        void add(long newEvents, long durationNs) {
+            events = DECAY * events + newEvents;
+            seconds = DECAY * seconds + durationNs / 1e9;
+        }
+
+        double perSecond() {
+            return seconds == 0 ? 0 : events / seconds;
+        }
+    }
 
     private final LongSupplier nanoTime;
     private final LongConsumer sleepNs;
@@ -37,10 +58,12 @@ final class JobThrottle {
     /** Null in the first slice, so that a short job makes no request. */
     private ClusterActivity atSliceStart;
 
-    private boolean hasLoad;
+    private final SmoothedRate statementsInWork = new SmoothedRate();
+    private final SmoothedRate statementsInPauses = new SmoothedRate();
+    private final SmoothedRate readsInPauses = new SmoothedRate();
 
-    /** The share of their throughput that other clients lose while the job works. */
-    private double loss = 1;
+    /** The number of further pauses without activity after which the load has ended. */
+    private int loadCredit;
 
     JobThrottle(LongSupplier nanoTime, LongConsumer sleepNs, Supplier<ClusterActivity> activity) {
         this.nanoTime = nanoTime;
@@ -59,24 +82,30 @@ final class JobThrottle {
         ClusterActivity before = activity.get();
         long pauseStartNs = nanoTime.getAsLong();
         long workNs = pauseStartNs - sliceStartNs;
-        long wantedNs = hasLoad ? (long) (workNs * (loss / ALLOWED_LOSS - 1)) : 0;
+        long wantedNs = loadCredit > 0 ? (long) (workNs * (loss() / ALLOWED_LOSS - 1)) : 0;
         sleepNs.accept(Math.max(MIN_PAUSE_NS, Math.min(MAX_PAUSE_NS, wantedNs)));
         ClusterActivity after = activity.get();
         long endNs = nanoTime.getAsLong();
 
         ClusterActivity inPause = after.since(before);
-        double pauseSeconds = (endNs - pauseStartNs) / 1e9;
-        hasLoad = (inPause.statements() + inPause.otherReads()) / pauseSeconds >= MIN_LOAD_PER_SECOND;
-        if (hasLoad && atSliceStart != null) {
-            double inPauseRate = inPause.statements() / pauseSeconds;
-            double inWorkRate = Math.max(0, before.since(atSliceStart).statements() - steps) / (workNs / 1e9);
-            // Reads at a timestamp cannot be told from those of the job, so a load of mainly such reads loses all.
-            boolean isMeasurable = inPauseRate >= MIN_LOAD_PER_SECOND;
-            double measured = isMeasurable ? 1 - inWorkRate / inPauseRate : 1;
-            loss = Math.max(0, loss + SMOOTHING * (measured - loss));
+        long pauseNs = endNs - pauseStartNs;
+        boolean isActive = (inPause.statements() + inPause.otherReads()) * 1e9 / pauseNs >= MIN_LOAD_PER_SECOND;
+        if (loadCredit > 0) {
+            statementsInWork.add(Math.max(0, before.since(atSliceStart).statements() - steps), workNs);
+            statementsInPauses.add(inPause.statements(), pauseNs);
+            readsInPauses.add(inPause.otherReads(), pauseNs);
         }
+        loadCredit = isActive ? QUIET_PAUSES : Math.max(0, loadCredit - 1);
         atSliceStart = after;
-        sliceNs = hasLoad ? BUSY_SLICE_NS : IDLE_SLICE_NS;
+        sliceNs = loadCredit > 0 ? BUSY_SLICE_NS : IDLE_SLICE_NS;
         sliceStartNs = endNs;
+    }
+
+    /** Returns the share of their throughput that other clients lose while the job works. */
+    private double loss() {
+        double undisturbed = statementsInPauses.perSecond();
+        return undisturbed * MAX_READS_PER_STATEMENT <= readsInPauses.perSecond()
+                ? 1
+                : 1 - statementsInWork.perSecond() / undisturbed;
     }
 }

@@ -91,7 +91,7 @@ final class TableWriter {
             log(session, null, row);
         });
         DdlStatement ddl = table.state(session).pass().ddl();
-        if (ddl != null) {
+        if (ddl != null && table.physicalId() != 0) {
             ddl.rowInserted();
         }
     }

@@ -1,0 +1,20 @@
+package org.flotilladb.sqltests.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.flotilladb.sqltests.load.SchemaChangeScenario;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The process of a schema change is killed in each phase, while two others write the table. */
+@Tag("slow")
+class KilledSchemaChangeTest {
+
+    @Test
+    void anotherProcessFinishesEachChange(@TempDir Path folder) throws Exception {
+        assertEquals(List.of(), SchemaChangeScenario.run(folder, 1, 12_000));
+    }
+}
