@@ -13,6 +13,7 @@ import org.flotilladb.server.cli.bench.BenchmarkWorkload;
 import org.flotilladb.server.cli.bench.ComparisonRunner;
 import org.flotilladb.server.cli.bench.StartupBenchmark;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;

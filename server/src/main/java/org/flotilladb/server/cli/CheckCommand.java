@@ -10,6 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NoMajorityException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;

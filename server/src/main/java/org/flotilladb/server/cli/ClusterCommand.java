@@ -10,6 +10,7 @@ import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.shell.RowPrinter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.demo.SampleData;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

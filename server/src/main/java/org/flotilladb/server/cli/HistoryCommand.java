@@ -10,6 +10,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.history.HistoryReport;
 import org.flotilladb.server.cli.history.HistoryRun;
 import org.flotilladb.testkit.history.ClientHistory;

@@ -10,6 +10,7 @@ import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.node.NodeLabels;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerMain;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.TerminalDetection;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.shell.InteractiveShell;
 import org.flotilladb.server.cli.shell.SqlRunner;
 import picocli.CommandLine.ArgGroup;

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli;
+package org.flotilladb.server.cli.connect;
 
 import java.sql.SQLException;
 import java.util.List;
@@ -9,11 +9,11 @@ import org.flotilladb.server.cli.common.UsageException;
  * Validates {@code HOST:PORT} arguments and builds URLs from them. It does not check whether the address can be
  * reached.
  */
-final class NodeAddresses {
+public final class NodeAddresses {
 
     private NodeAddresses() {}
 
-    static void check(String option, String address) {
+    public static void check(String option, String address) {
         int colon = address.lastIndexOf(':');
         if (colon <= 0 || !isPort(address.substring(colon + 1))) {
             throw new UsageException(
@@ -23,23 +23,23 @@ final class NodeAddresses {
     }
 
     /** Returns the JDBC URL for an argument, which is a URL or the addresses of the nodes of a cluster. */
-    static String url(String command, String given) {
+    public static String url(String command, String given) {
         return isUrl(given) ? given : "jdbc:flotilla://" + String.join(",", nodes(command, given));
     }
 
-    static boolean isUrl(String given) {
+    public static boolean isUrl(String given) {
         return given.startsWith("jdbc:");
     }
 
     /** Splits an argument into the addresses of nodes, and validates them. */
-    static List<String> nodes(String command, String given) {
+    public static List<String> nodes(String command, String given) {
         List<String> nodes = List.of(given.split(","));
         nodes.forEach(address -> check(command, address));
         return nodes;
     }
 
     /** Returns the nodes that the argument names. A URL without nodes has none. */
-    static List<String> hosts(String command, String given) throws SQLException {
+    public static List<String> hosts(String command, String given) throws SQLException {
         return isUrl(given) ? DatabaseAccess.hosts(given) : nodes(command, given);
     }
 

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli;
+package org.flotilladb.server.cli.connect;
 
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli;
+package org.flotilladb.server.cli.connect;
 
 import java.io.File;
 import java.net.MalformedURLException;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 /**
  * The connection options of a command: user, password and, for other products, the driver class and its class path.
  */
-final class ConnectionOptions {
+public final class ConnectionOptions {
     private static final long OPERATION_TIMEOUT_MS = 20_000;
 
     private static final String CODE_NOT_ALLOWED = "42501";
@@ -81,7 +81,7 @@ final class ConnectionOptions {
      *
      * @param given a URL, or the addresses of the nodes of a cluster, which select its oldest database
      */
-    Connection openExisting(String command, String given) throws SQLException {
+    public Connection openExisting(String command, String given) throws SQLException {
         return NoMajorityException.unless(command, given, () -> security(command, given), () -> {
             String url = existing(command, given);
             if (url == null) {
@@ -95,7 +95,7 @@ final class ConnectionOptions {
      * Opens a connection for commands that show Stores and Regions. It also works with a cluster that has no database
      * yet, and with a database whose code the cluster does not allow, so that an administrator can allow it.
      */
-    Connection openCluster(String command, String given) throws SQLException {
+    public Connection openCluster(String command, String given) throws SQLException {
         return NoMajorityException.unless(command, given, () -> security(command, given), () -> {
             String url = existing(command, given);
             if (url == null) {
@@ -118,7 +118,7 @@ final class ConnectionOptions {
      *
      * @param given a URL or the addresses of nodes, which must all be ready
      */
-    String notReady(String command, String given) throws SQLException {
+    public String notReady(String command, String given) throws SQLException {
         List<String> hosts = NodeAddresses.hosts(command, given);
         if (hosts.isEmpty()) {
             throw new UsageException(
@@ -178,12 +178,12 @@ final class ConnectionOptions {
     }
 
     /** Opens a new connection. Safe for use by many threads. */
-    Connection open(String url) throws SQLException {
+    public Connection open(String url) throws SQLException {
         return open(url, new Properties());
     }
 
     /** Ignores {@code --driver}. */
-    Connection openWithOwnDriver(String url) throws SQLException {
+    public Connection openWithOwnDriver(String url) throws SQLException {
         return DriverManager.getConnection(url, login());
     }
 
@@ -205,7 +205,7 @@ final class ConnectionOptions {
     }
 
     /** The user and the certificates, as properties of a connection. */
-    private Properties login() {
+    public Properties login() {
         Properties login = new Properties();
         if (user != null) {
             login.setProperty("user", user);
@@ -224,19 +224,19 @@ final class ConnectionOptions {
     }
 
     /** Prints the warnings of a new connection on standard error, for example that one of its Stores has stopped. */
-    static void printWarnings(Connection connection) throws SQLException {
+    public static void printWarnings(Connection connection) throws SQLException {
         for (SQLWarning each = connection.getWarnings(); each != null; each = each.getNextWarning()) {
             System.err.println("Warning: " + ErrorFormatter.of(each));
         }
     }
 
     /** Returns the arguments with which another process logs in. The password is passed through the environment. */
-    List<String> user() {
+    public List<String> user() {
         return user == null ? List.of() : List.of(user);
     }
 
     /** Returns the class path of the driver of another database, or null. */
-    String classpath() {
+    public String classpath() {
         return classpath;
     }
 

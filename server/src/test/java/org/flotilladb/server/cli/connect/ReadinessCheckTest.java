@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli;
+package org.flotilladb.server.cli.connect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli;
+package org.flotilladb.server.cli.connect;
 
 import java.io.PrintStream;
 import java.sql.ResultSet;
@@ -14,7 +14,7 @@ import org.flotilladb.server.cli.shell.RowPrinter;
  * Reports that no node of a cluster reaches a majority, so that it serves no statements. Contains the status of each
  * node.
  */
-final class NoMajorityException extends CliException {
+public final class NoMajorityException extends CliException {
     private static final long serialVersionUID = 1L;
     private static final String CANNOT_CONNECT = "08001";
 
@@ -61,7 +61,7 @@ final class NoMajorityException extends CliException {
     }
 
     /** Prints the status of each node, in the columns of {@code FLOTILLA_STATUS()}. */
-    void print(PrintStream out) throws SQLException {
+    public void print(PrintStream out) throws SQLException {
         try (ResultSet all = reports.rows()) {
             (TerminalDetection.isInteractive() ? RowPrinter.TABLE : RowPrinter.TABS).print(all, out);
         }
