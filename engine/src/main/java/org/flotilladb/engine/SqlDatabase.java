@@ -17,6 +17,9 @@ public interface SqlDatabase extends AutoCloseable {
 
     String name();
 
+    /** Whether a session has found that a restore has replaced the database. It must then be closed and opened again. */
+    boolean isReplaced();
+
     /**
      * The number of seconds for which the database stays open after its last connection, as set by the last {@code SET
      * DB_CLOSE_DELAY}; -1 for no limit; null if it has not changed since the last call. Called by one thread at a time.

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Optional;
+import org.flotilladb.engine.backup.DatabaseBackups;
 import org.h2.api.ErrorCode;
 
 /**
@@ -73,6 +74,9 @@ public interface SqlSession extends AutoCloseable {
 
     /** Starts jobs in the name of the user. Any thread. */
     DatabaseJobs jobs();
+
+    /** Takes backups in the name of the user. */
+    DatabaseBackups backups();
 
     /** Cancels the running statement. Any thread. */
     void cancel();

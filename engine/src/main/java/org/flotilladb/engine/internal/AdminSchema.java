@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.admin.JobFunctions;
 import org.flotilladb.engine.internal.admin.RebuildFunction;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
+import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.h2.api.ErrorCode;
@@ -46,6 +47,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_CHECK", CheckFunctions.class, "check"),
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
+            new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
             new Function("FLOTILLA_SPLIT_REGION", AdminFunctions.class, "splitRegion"),
             new Function("FLOTILLA_TRANSFER_LEADER", AdminFunctions.class, "transferLeader"),
             new Function("FLOTILLA_MOVE_PEER", AdminFunctions.class, "movePeer"),

@@ -38,6 +38,16 @@ public final class CatalogKeys {
         return new KeyBytes().add(META).add(0).add('n').toBytes();
     }
 
+    /** The key of the number of the database that an unfinished restore writes for this name. */
+    public static byte[] restore(String name) {
+        return new KeyBytes()
+                .add(META)
+                .add(0)
+                .add('r')
+                .addAll(name.getBytes(StandardCharsets.UTF_8))
+                .toBytes();
+    }
+
     /** The key of the setting that allows Java code and files in the SQL of a protected cluster. */
     public static byte[] allowsJava() {
         return new KeyBytes().add(META).add(0).add('j').toBytes();
@@ -144,6 +154,21 @@ public final class CatalogKeys {
         return Stream.of(META, TABLE, LOBS)
                 .map(kind -> new KeyBytes().add(kind).addNumber(database).toBytes())
                 .toList();
+    }
+
+    /** The common prefix of the catalog, the counters and the jobs of a database. */
+    public static byte[] metadata(long database) {
+        return new KeyBytes().add(META).addNumber(database).toBytes();
+    }
+
+    /** The common prefix of all leases. */
+    public static byte[] leases(long database) {
+        return meta(database, 'b').toBytes();
+    }
+
+    /** The common prefix of all LOBs of a database. */
+    public static byte[] lobs(long database) {
+        return new KeyBytes().add(LOBS).addNumber(database).toBytes();
     }
 
     /** The common prefix of all tables of a database. */

@@ -85,7 +85,7 @@ public record JobRecord(
     }
 
     /** Returns null for a missing record, and for one in the format of a newer release. */
-    static JobRecord of(byte[] stored) {
+    public static JobRecord of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
         if (in == null || in.number() != FORMAT) {
             return null;

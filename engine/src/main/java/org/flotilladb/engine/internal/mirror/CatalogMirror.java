@@ -59,6 +59,7 @@ public final class CatalogMirror extends MirrorContext {
             throws SQLException {
         CatalogMirror mirror = new CatalogMirror(owner, "flotilla-" + NAMES.incrementAndGet() + "/" + owner.name());
         mirror.catalogVersion().read();
+        owner.checkNotReplaced(mirror.catalogVersion().number());
         BY_NAME.put(mirror.h2Name, mirror);
         try {
             mirror.keeper = mirror.connect(user, passwordHash, Map.of());
@@ -140,7 +141,7 @@ public final class CatalogMirror extends MirrorContext {
                 .append(value.replace("\\", "\\\\").replace(";", "\\;"));
     }
 
-    FlotillaDatabase owner() {
+    public FlotillaDatabase owner() {
         return owner;
     }
 

@@ -34,6 +34,9 @@ import org.h2.util.StringUtils;
  * the catalog, which all sessions use unless a DDL statement needs a private one. Safe for many threads.
  */
 public final class FlotillaDatabase implements SqlDatabase {
+    /** The last version of the catalog of an empty database, after a restore has given its name to another one. */
+    public static final long REPLACED_VERSION = Long.MAX_VALUE;
+
     private static final int MAX_OPEN_ATTEMPTS = 50;
 
     /** Opens a session of a user. */
@@ -63,6 +66,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     private volatile CatalogMirror mirror;
     private volatile boolean closed;
+    private volatile boolean replaced;
 
     /** @param ifExists whether to fail if the database does not exist, instead of creating it */
     public FlotillaDatabase(
@@ -105,6 +109,12 @@ public final class FlotillaDatabase implements SqlDatabase {
         if (known != null) {
             return StoredNumber.of(known);
         }
+        if (transaction.get(CatalogKeys.restore(name)) != null) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.REFUSED,
+                    "The restore of the database " + name + " has not finished. If it was interrupted, run"
+                            + " './flotilla restore' again, or remove its data with the option --discard.");
+        }
         if (ifExists) {
             return 0;
         }
@@ -112,6 +122,22 @@ public final class FlotillaDatabase implements SqlDatabase {
         transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));
         transaction.insert(key, StoredNumber.toBytes(next));
         return next;
+    }
+
+    /** Called before a mirror loads this version of the catalog. */
+    void checkNotReplaced(long version) throws SQLException {
+        if (version == REPLACED_VERSION) {
+            replaced = true;
+            throw new SQLException(
+                    "A restore has replaced the database " + name + ": open another connection.",
+                    "08003",
+                    ErrorCode.DATABASE_IS_CLOSED);
+        }
+    }
+
+    @Override
+    public boolean isReplaced() {
+        return replaced;
     }
 
     public AutonomousTransactions transactions() {

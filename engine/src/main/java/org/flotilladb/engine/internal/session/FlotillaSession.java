@@ -9,7 +9,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
+import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.ErrorAdvice;
@@ -426,6 +428,11 @@ public final class FlotillaSession implements SqlSession {
     @Override
     public DatabaseJobs jobs() {
         return database.jobs().of(user);
+    }
+
+    @Override
+    public DatabaseBackups backups() {
+        return new SessionBackups(this);
     }
 
     @Override

@@ -1,0 +1,2 @@
+/** The types with which the driver and the command line take and restore backups. See docs/backup.md. */
+package org.flotilladb.engine.backup;

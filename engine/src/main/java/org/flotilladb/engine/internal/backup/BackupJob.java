@@ -1,0 +1,177 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.internal.backup.file.BackupChain;
+import org.flotilladb.engine.internal.backup.file.BackupFile;
+import org.flotilladb.engine.internal.backup.file.BackupWriter;
+import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.backup.file.PendingBackup;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+
+/**
+ * Takes one backup, as a job of the kind BACKUP. An open transaction fixes the timestamp, and holds the safe point until the backup ends.
+ * Used by one thread.
+ */
+final class BackupJob {
+    private static final String PHASE = "Backing up";
+    private static final int STEP_KEYS = 2048;
+    private static final long STEP_BYTES = 1 << 20;
+
+    private final FlotillaDatabase database;
+    private final DatabaseJobs jobs;
+    private final long estimatedKeys;
+    private final BackupListener listener;
+    private OwnedJob job;
+
+    BackupJob(FlotillaDatabase database, String user, long estimatedKeys, BackupListener listener) {
+        this.database = database;
+        this.jobs = database.jobs().of(user);
+        this.estimatedKeys = estimatedKeys;
+        this.listener = listener;
+    }
+
+    BackupInfo run(String target, boolean full, int threads) throws SQLException {
+        Path path = path(target);
+        boolean isDirectory = isDirectory(target, path);
+        try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
+            String failure = "The backup has ended with an unexpected error.";
+            try {
+                BackupInfo info = BackupErrors.converted(path, () -> {
+                    job = takeJob("to " + path);
+                    return write(path, isDirectory, full, workers);
+                });
+                failure = null;
+                return info;
+            } catch (SQLException e) {
+                failure = e.getMessage();
+                throw e;
+            } finally {
+                if (job != null) {
+                    String message = failure;
+                    workers.runUncancelled(() -> endJob(message));
+                }
+            }
+        }
+    }
+
+    private static Path path(String target) throws SQLException {
+        if (target == null || target.isBlank()) {
+            throw SqlErrorConverter.invalid("The target of the backup is empty: name a directory or a file.");
+        }
+        try {
+            String expanded = target.startsWith("~/") ? System.getProperty("user.home") + target.substring(1) : target;
+            return Path.of(expanded).toAbsolutePath().normalize();
+        } catch (InvalidPathException e) {
+            throw SqlErrorConverter.invalid("The target of the backup is no valid path: " + e.getReason() + ".");
+        }
+    }
+
+    private static boolean isDirectory(String target, Path path) {
+        if (Files.exists(path)) {
+            return Files.isDirectory(path);
+        }
+        return target.endsWith("/")
+                || target.endsWith(File.separator)
+                || path.getFileName().toString().lastIndexOf('.') <= 0;
+    }
+
+    /** The versions that an interrupted backup has read may be gone, so its job starts again at a new timestamp. */
+    private OwnedJob takeJob(String description) {
+        if (database.jobs().unfinished(JobKind.BACKUP).stream()
+                .anyMatch(other -> other.description().equals(description))) {
+            listener.note("An earlier backup " + description + " has not ended. This one replaces it if it was interrupted.");
+        }
+        OwnedJob resumed = jobs.resume(JobKind.BACKUP, description);
+        return resumed != null ? resumed : jobs.start(JobKind.BACKUP, description);
+    }
+
+    /** @param failure null after a success */
+    private void endJob(String failure) {
+        try (OwnedJob ending = job) {
+            if (failure == null) {
+                ending.finish();
+            } else {
+                ending.fail(failure);
+            }
+        } catch (KeySpaceException e) {
+            // The published file is valid, also if the job was cancelled at the last moment or appears as interrupted.
+        }
+    }
+
+    private BackupInfo write(Path path, boolean isDirectory, boolean full, WorkerThreads workers) throws IOException {
+        try (PendingBackup pending = new PendingBackup(path, isDirectory)) {
+            Path previous = pending.claim();
+            BackupFile.Header header;
+            try {
+                header = write(pending.path(), full || previous == null ? BackupChain.EMPTY : parent(previous), workers);
+            } catch (DamagedBackupException e) {
+                listener.note(e.getMessage() + " Therefore this backup is a full one.");
+                header = write(pending.path(), BackupChain.EMPTY, workers);
+            }
+            return pending.publish(header).info();
+        }
+    }
+
+    private BackupChain parent(Path previous) throws IOException {
+        BackupChain chain = BackupChain.endingWith(previous);
+        String other = chain.newest().header().database();
+        if (!other.equals(database.name())) {
+            throw BackupErrors.refused("The directory " + previous.getParent() + " has the backups of the database "
+                    + other + ", not of " + database.name() + ": choose another directory, or take a full backup.");
+        }
+        if (chain.files().size() < BackupChain.MAX_FILES) {
+            return chain;
+        }
+        listener.note("The last full backup has " + (BackupChain.MAX_FILES - 1)
+                + " incremental ones. Therefore this backup is a full one.");
+        return BackupChain.EMPTY;
+    }
+
+    private BackupFile.Header write(Path file, BackupChain parent, WorkerThreads workers) throws IOException {
+        KeyTransaction reader = database.transactions().reader();
+        try {
+            reader.start();
+            try (BackupWriter writer =
+                    new BackupWriter(file, database.name(), System.currentTimeMillis(), parent, workers)) {
+                copy(new DatabaseSnapshot(reader, database.id()), writer);
+                return writer.header();
+            }
+        } finally {
+            reader.rollback();
+        }
+    }
+
+    private void copy(KeyCursor keys, BackupWriter writer) throws IOException {
+        boolean hasKey = keys.next();
+        for (boolean isComplete = false; !isComplete; ) {
+            // The estimate may be too low, and a running job must not show 100 %.
+            job.progress(PHASE, writer.keys(), writer.keys() < estimatedKeys ? estimatedKeys : 0);
+            listener.progress(PHASE, writer.keys(), estimatedKeys, writer.sizeBytes());
+            try (OwnedJob.Step step = job.step()) {
+                long endKeys = writer.keys() + STEP_KEYS;
+                long endBytes = writer.sizeBytes() + STEP_BYTES;
+                while (hasKey
+                        && writer.keys() < endKeys
+                        && writer.sizeBytes() < endBytes
+                        && writer.tryAdd(keys.key(), keys.value())) {
+                    hasKey = keys.next();
+                }
+                isComplete = !hasKey && writer.tryFinish();
+            }
+        }
+    }
+}

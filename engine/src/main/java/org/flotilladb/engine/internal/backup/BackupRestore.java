@@ -1,0 +1,97 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.backup.VerifiedBackup;
+import org.flotilladb.engine.internal.backup.file.BackupChain;
+import org.flotilladb.engine.internal.backup.file.ChainReader;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+
+/** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Immutable. */
+public final class BackupRestore implements VerifiedBackup {
+    private static final int REPORT_KEYS = 4096;
+    private static final int LARGE_VALUE_BYTES = 1 << 16;
+
+    private final BackupChain chain;
+    private final CatalogSummary catalog;
+
+    private BackupRestore(BackupChain chain, CatalogSummary catalog) {
+        this.chain = chain;
+        this.catalog = catalog;
+    }
+
+    /** Reads a backup and the earlier backups that it needs. */
+    public static BackupRestore verify(Path file, BackupListener listener) throws IOException {
+        BackupChain chain = BackupChain.endingWith(file);
+        byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
+        CatalogSummary catalog = new CatalogSummary();
+        try (ChainReader keys = new ChainReader(chain)) {
+            while (keys.next()) {
+                if (PortableKeys.startsWith(keys.key(), catalogRows)) {
+                    catalog.add(keys.value());
+                }
+                if (keys.keys() % REPORT_KEYS == 1 || keys.value().length >= LARGE_VALUE_BYTES) {
+                    listener.progress("Verifying", keys.keys(), chain.newest().trailer().keys(), keys.sizeBytes());
+                }
+            }
+        }
+        return new BackupRestore(chain, catalog);
+    }
+
+    @Override
+    public BackupInfo info() {
+        return chain.newest().info();
+    }
+
+    @Override
+    public void restore(RestoreTarget target, int threads, BackupListener listener) throws SQLException {
+        BackupErrors.converted(chain.newest().path(), () -> {
+            checkAdministrator(target);
+            StagedDatabase staged = StagedDatabase.begin(target);
+            try {
+                load(staged, threads, listener);
+                staged.publish();
+            } catch (IOException | RuntimeException e) {
+                discard(staged, e);
+                throw e;
+            }
+            return null;
+        });
+    }
+
+    private void checkAdministrator(RestoreTarget target) {
+        if (target.administersCluster() && !catalog.hasAdministrator(target.user())) {
+            throw BackupErrors.refused("The users of the backup would replace the administrators of the cluster, and "
+                    + target.user() + " is no administrator in the backup: restore it under another name than "
+                    + target.database() + ", or as one of its administrators.");
+        }
+    }
+
+    private void load(StagedDatabase staged, int threads, BackupListener listener) throws IOException {
+        long totalKeys = chain.newest().trailer().keys();
+        try (ChainReader keys = new ChainReader(chain);
+                BatchLoader loader = new BatchLoader(staged, threads)) {
+            listener.progress("Restoring", 0, totalKeys, 0);
+            while (keys.next()) {
+                if (loader.add(keys.key(), keys.value())) {
+                    listener.progress("Restoring", keys.keys(), totalKeys, keys.sizeBytes());
+                }
+            }
+            loader.finish();
+        }
+    }
+
+    private static void discard(StagedDatabase staged, Exception failure) {
+        try {
+            staged.discard();
+        } catch (KeySpaceException e) {
+            // The next restore removes the keys.
+            failure.addSuppressed(e);
+        }
+    }
+}

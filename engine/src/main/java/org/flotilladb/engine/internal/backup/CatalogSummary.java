@@ -1,0 +1,57 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.h2.StoredUser;
+import org.h2.engine.DbObject;
+import org.h2.security.SHA256;
+import org.h2.value.TypeInfo;
+import org.h2.value.Value;
+
+/** What a restore must know about the catalogs of the backup and of the target. It reads their rows and runs no SQL. Used by one thread. */
+final class CatalogSummary {
+    /** The columns of H2's catalog table. */
+    private static final TypeInfo[] COLUMNS = {
+        TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_VARCHAR
+    };
+
+    private static final int TYPE_COLUMN = 2;
+    private static final int SQL_COLUMN = 3;
+
+    private final List<StoredUser> administrators = new ArrayList<>();
+    private long users;
+    private long objects;
+
+    void add(byte[] catalogRow) {
+        Value[] row = RowCodec.decode(catalogRow, COLUMNS, null, null);
+        int type = row[TYPE_COLUMN].getInt();
+        if (type == DbObject.USER) {
+            users++;
+            StoredUser user = StoredUser.parse(row[SQL_COLUMN].getString());
+            if (user != null && user.isAdmin()) {
+                administrators.add(user);
+            }
+        } else if (type != DbObject.SETTING) {
+            objects++;
+        }
+    }
+
+    /** Whether the catalog has only what the first connection creates. */
+    boolean isEmpty() {
+        return objects == 0 && users <= 1;
+    }
+
+    boolean hasAdministrator(String name) {
+        return administrators.stream().anyMatch(user -> user.name().equals(name));
+    }
+
+    /** Whether this is the login of an administrator. Every login creates the administrator of a database without users. */
+    boolean acceptsAdministrator(String name, String password) {
+        byte[] hash = SHA256.getKeyPasswordHash(name, password.toCharArray());
+        return users == 0
+                || administrators.stream()
+                        .filter(user -> user.name().equals(name))
+                        .anyMatch(user -> user.isWithoutPassword() ? password.isEmpty() : user.hasPassword(hash));
+    }
+}

@@ -1,0 +1,89 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.table.EntryIndex;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.message.DbException;
+import org.h2.schema.Schema;
+import org.h2.table.Table;
+
+/** Starts backups for the administrators of a database: from the command line, and from SQL. Used by the thread of the session. */
+public final class SessionBackups implements DatabaseBackups {
+    private final SqlSession session;
+
+    public SessionBackups(SqlSession session) {
+        this.session = session;
+    }
+
+    @Override
+    public BackupInfo take(String target, boolean full, int threads, BackupListener listener) throws SQLException {
+        return session.execute(null, h2 -> job(local(h2), listener)).run(target, full, threads);
+    }
+
+    /** {@code FLOTILLA_BACKUP(target)}, to which the driver translates {@code BACKUP TO target}. */
+    public static String backup(Connection connection, String target) throws SQLException {
+        return backup(connection, target, false);
+    }
+
+    /** {@code FLOTILLA_BACKUP(target, full)}. Returns a message. The backup lacks the changes of the open transaction. */
+    public static String backup(Connection connection, String target, boolean full) throws SQLException {
+        SessionLocal local = local(connection);
+        // Another client could have stored this call in a view, and would then choose a file of this process.
+        CatalogMirror.of(local).owner().guard().checkAllowed("BACKUP");
+        StringBuilder message = new StringBuilder();
+        BackupListener listener = new BackupListener() {
+            @Override
+            public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {
+                local.checkCanceled();
+                Progress.tell(() -> phase + ": " + Progress.counted(doneKeys, "key", "keys"));
+            }
+
+            @Override
+            public void note(String note) {
+                message.append(note).append(' ');
+            }
+        };
+        BackupInfo info = job(local, listener).run(target, full, DEFAULT_THREADS);
+        return message + "Wrote " + info.file() + ": " + info.summary() + ".";
+    }
+
+    private static SessionLocal local(Connection h2) throws SQLException {
+        return (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+    }
+
+    private static BackupJob job(SessionLocal local, BackupListener listener) throws SQLException {
+        try {
+            local.getUser().checkAdmin();
+            FlotillaDatabase database = CatalogMirror.of(local).owner();
+            return new BackupJob(database, local.getUser().getName(), estimateKeys(local), listener);
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
+    }
+
+    /** Estimates the number of rows and index entries from the planner's statistics. */
+    private static long estimateKeys(SessionLocal local) {
+        long keys = 0;
+        for (Schema schema : local.getDatabase().getAllSchemasNoMeta()) {
+            for (Table table : schema.getAllTablesAndViews(null)) {
+                if (table instanceof KeySpaceTable) {
+                    long indexes = table.getIndexes().stream()
+                            .filter(EntryIndex.class::isInstance)
+                            .count();
+                    keys += table.getRowCountApproximation(local) * (1 + indexes);
+                }
+            }
+        }
+        return keys;
+    }
+}

@@ -1,0 +1,178 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.ConflictBackoff;
+import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+
+/**
+ * A database that a restore is writing. It has a new number and no name, so no client can open it. The key {@link CatalogKeys#restore}
+ * records the number, so that the next restore can remove the keys after a crash. Thread-safe.
+ */
+public final class StagedDatabase {
+    private static final int MAX_ATTEMPTS = 6;
+
+    /** Each transaction of this class may be repeated after it has committed. */
+    private static final Set<Kind> TEMPORARY = Set.of(Kind.LOCK_TIMEOUT, Kind.UNAVAILABLE, Kind.UNKNOWN_OUTCOME);
+
+    private final RestoreTarget target;
+    private final long number;
+    private final PortableKeys portable;
+    private final byte[] record;
+
+    private StagedDatabase(RestoreTarget target, long number) {
+        this.target = target;
+        this.number = number;
+        this.portable = new PortableKeys(number);
+        this.record = CatalogKeys.restore(target.database());
+    }
+
+    /** Checks that the target is empty, and replaces an earlier restore of it. */
+    static StagedDatabase begin(RestoreTarget target) {
+        long number = commit(target, transaction -> {
+            checkEmpty(transaction, target);
+            dropStaged(transaction, target);
+            long next = StoredNumber.of(transaction.get(CatalogKeys.nextDatabase())) + 1;
+            transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));
+            transaction.put(CatalogKeys.restore(target.database()), StoredNumber.toBytes(next));
+            return next;
+        });
+        return new StagedDatabase(target, number);
+    }
+
+    /** Removes the unfinished restore of any process. Returns false if there is none. */
+    public static boolean discardAny(RestoreTarget target) {
+        return commit(target, transaction -> dropStaged(transaction, target)) != 0;
+    }
+
+    /** Removes this restore, unless it was published or replaced. */
+    void discard() {
+        new AutonomousTransactions(target.keySpace())
+                .run(transaction -> isCurrent(transaction) ? dropStaged(transaction, target) : 0);
+    }
+
+    /** @param entries portable keys, each followed by its value */
+    void write(List<byte[]> entries) {
+        commit(target, transaction -> {
+            checkCurrent(transaction);
+            // A restore that replaces this one drops its ranges, and no write may be committed in a dropped range.
+            transaction.lockShared(record);
+            for (int i = 0; i < entries.size(); i += 2) {
+                transaction.put(portable.toStored(entries.get(i)), entries.get(i + 1));
+            }
+            return 0;
+        });
+    }
+
+    /** Gives the database its name. */
+    void publish() {
+        byte[] name = CatalogKeys.databaseByName(target.database());
+        commit(target, transaction -> {
+            if (StoredNumber.of(transaction.get(name)) != number) {
+                checkCurrent(transaction);
+                long empty = checkEmpty(transaction, target);
+                if (empty != 0) {
+                    retire(transaction, empty);
+                }
+                transaction.changesCatalog();
+                transaction.put(name, StoredNumber.toBytes(number));
+                transaction.delete(record);
+            }
+            return 0;
+        });
+        target.keySpace().raiseCatalogEpoch();
+    }
+
+    private boolean isCurrent(KeyTransaction transaction) {
+        return StoredNumber.of(transaction.get(record)) == number;
+    }
+
+    private void checkCurrent(KeyTransaction transaction) {
+        if (!isCurrent(transaction)) {
+            throw BackupErrors.refused("Another command has replaced or discarded this restore of the database "
+                    + target.database() + ": run one restore at a time.");
+        }
+    }
+
+    /** Returns the number of the dropped database, or 0. */
+    private static long dropStaged(KeyTransaction transaction, RestoreTarget target) {
+        byte[] record = CatalogKeys.restore(target.database());
+        long staged = StoredNumber.of(transaction.get(record));
+        if (staged != 0) {
+            CatalogKeys.all(staged).forEach(prefix -> KeyRangeRemoval.dropRange(transaction, prefix));
+            transaction.delete(record);
+        }
+        return staged;
+    }
+
+    /** Returns the number of the empty database with the name of the target, or 0 if there is none. */
+    private static long checkEmpty(KeyTransaction transaction, RestoreTarget target) {
+        long existing = StoredNumber.of(transaction.get(CatalogKeys.databaseByName(target.database())));
+        if (existing == 0) {
+            return 0;
+        }
+        CatalogSummary catalog = new CatalogSummary();
+        for (KeyCursor rows = scan(transaction, CatalogKeys.catalogRows(existing)); rows.next(); ) {
+            catalog.add(rows.value());
+        }
+        if (!catalog.isEmpty()) {
+            throw BackupErrors.refused("The database " + target.database() + " is not empty, and a restore overwrites"
+                    + " nothing: choose another name or directory, or run DROP ALL OBJECTS there first.");
+        }
+        // The nodes of a protected cluster accept these writes only from its administrators.
+        if (!target.keySpace().isProtected() && !catalog.acceptsAdministrator(target.user(), target.password())) {
+            throw new KeySpaceException(
+                    Kind.NOT_AUTHENTICATED,
+                    "The empty database " + target.database()
+                            + " exists, and only its administrator may replace it: check the user and the password.");
+        }
+        return existing;
+    }
+
+    /**
+     * Closes the empty database for the processes that have it open. Each DDL statement writes the version of the catalog too, so it either
+     * commits before the check of the catalog or fails.
+     */
+    private static void retire(KeyTransaction transaction, long empty) {
+        List<byte[]> keys = new ArrayList<>();
+        for (KeyCursor metadata = scan(transaction, CatalogKeys.metadata(empty)); metadata.next(); ) {
+            keys.add(metadata.key());
+        }
+        keys.forEach(transaction::delete);
+        transaction.put(CatalogKeys.catalogVersion(empty), StoredNumber.toBytes(FlotillaDatabase.REPLACED_VERSION));
+        for (byte[] prefix : List.of(CatalogKeys.tables(empty), CatalogKeys.lobs(empty))) {
+            if (scan(transaction, prefix).next()) {
+                KeyRangeRemoval.dropRange(transaction, prefix);
+            }
+        }
+    }
+
+    private static KeyCursor scan(KeyTransaction transaction, byte[] prefix) {
+        return transaction.scan(prefix, KeyBytes.after(prefix), false, 0);
+    }
+
+    /** Also outlasts an election, and the locks of a killed restore. */
+    private static long commit(RestoreTarget target, AutonomousTransactions.Work work) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return new AutonomousTransactions(target.keySpace()).run(work);
+            } catch (KeySpaceException e) {
+                if (attempt == MAX_ATTEMPTS || !TEMPORARY.contains(e.kind())) {
+                    throw e;
+                }
+            }
+            ConflictBackoff.pause(attempt);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package org.flotilladb.engine.internal.backup.file;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A backup and the earlier backups that it needs. Immutable.
+ *
+ * @param files the newest first. The last one is a full backup
+ */
+public record BackupChain(List<BackupFile> files) {
+
+    /** A reader holds a block and a file descriptor for each file. */
+    public static final int MAX_FILES = 50;
+
+    /** The parent of a full backup. It has no keys. */
+    public static final BackupChain EMPTY = new BackupChain(List.of());
+
+    /** Finds the files, and checks their headers and trailers. */
+    public static BackupChain endingWith(Path path) throws IOException {
+        BackupFile file = BackupFile.read(path);
+        List<BackupFile> files = new ArrayList<>(List.of(file));
+        while (file.header().isIncremental()) {
+            if (files.size() == MAX_FILES) {
+                throw new DamagedBackupException(path, "needs more than " + MAX_FILES + " other backups");
+            }
+            file = parent(file);
+            files.add(file);
+        }
+        return new BackupChain(List.copyOf(files));
+    }
+
+    private static BackupFile parent(BackupFile child) throws IOException {
+        String name = child.header().parentName();
+        if (!BackupDirectory.isMemberName(name) || !Files.exists(child.path().resolveSibling(name))) {
+            throw new DamagedBackupException(
+                    child.path(), "is an incremental backup and needs " + name + ", which is not in its directory");
+        }
+        BackupFile parent = BackupFile.read(child.path().resolveSibling(name));
+        if (parent.header().id() != child.header().parentId()) {
+            throw new DamagedBackupException(
+                    child.path(), "is an incremental backup and needs " + name + ", which was replaced");
+        }
+        return parent;
+    }
+
+    public boolean isEmpty() {
+        return files.isEmpty();
+    }
+
+    public BackupFile newest() {
+        return files.get(0);
+    }
+}

@@ -1,0 +1,171 @@
+package org.flotilladb.engine.internal.backup.file;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files of backups return the keys that were written, or are rejected. */
+class BackupFilesTest {
+    private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
+    private static final String WITH_SEED = "seed " + SEED;
+
+    private final Random random = new Random(SEED);
+    private final TreeMap<String, byte[]> keys = new TreeMap<>();
+    private long timeMs;
+
+    @TempDir
+    private Path folder;
+
+    private void put(int count, int maxValueBytes) {
+        for (int i = 0; i < count; i++) {
+            byte[] value = new byte[random.nextInt(maxValueBytes + 1)];
+            random.nextBytes(value);
+            keys.put("k" + random.nextInt(20_000), value);
+        }
+    }
+
+    /** Each backup is a minute after the previous one. */
+    private Path backup() throws IOException {
+        timeMs += 60_000;
+        try (PendingBackup pending = new PendingBackup(folder, true)) {
+            Path previous = pending.claim();
+            BackupChain parent = previous == null ? BackupChain.EMPTY : BackupChain.endingWith(previous);
+            try (BackupWriter writer = new BackupWriter(pending.path(), "main", timeMs, parent, Runnable::run)) {
+                for (Map.Entry<String, byte[]> each : keys.entrySet()) {
+                    while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
+                        // More deletions follow.
+                    }
+                }
+                while (!writer.tryFinish()) {
+                    // More deletions follow.
+                }
+                return pending.publish(writer.header()).path();
+            }
+        }
+    }
+
+    private static TreeMap<String, byte[]> read(Path file) throws IOException {
+        TreeMap<String, byte[]> found = new TreeMap<>();
+        try (ChainReader reader = new ChainReader(BackupChain.endingWith(file))) {
+            while (reader.next()) {
+                found.put(new String(reader.key(), StandardCharsets.UTF_8), reader.value());
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void chainReturnsTheKeysOfEachBackup() throws IOException {
+        List<TreeMap<String, byte[]>> expected = new ArrayList<>();
+        List<Path> files = new ArrayList<>();
+        put(15_000, 40);
+        for (int round = 0; round < 8; round++) {
+            expected.add(new TreeMap<>(keys));
+            files.add(backup());
+            keys.keySet().removeIf(key -> random.nextInt(20) == 0);
+            if (round == 4) {
+                keys.clear();
+            }
+            put(round == 4 ? 0 : 500, 40);
+            put(round % 2, 3 * BlockWriter.BLOCK_BYTES);
+        }
+        for (int i = 0; i < files.size(); i++) {
+            TreeMap<String, byte[]> found = read(files.get(i));
+            assertEquals(expected.get(i).keySet(), found.keySet(), WITH_SEED);
+            expected.get(i).forEach((key, value) -> assertArrayEquals(value, found.get(key), WITH_SEED));
+        }
+    }
+
+    private void assertRejected(Path damaged, byte[] bytes, Path newest, String what) throws IOException {
+        Files.write(damaged, bytes);
+        assertThrows(DamagedBackupException.class, () -> read(newest), what + ", " + WITH_SEED);
+    }
+
+    private void assertDamageIsRejected(Path damaged, byte[] intact, int at, Path newest) throws IOException {
+        byte[] flipped = intact.clone();
+        flipped[at] = (byte) (flipped[at] ^ (1 << random.nextInt(8)));
+        assertRejected(damaged, flipped, newest, "bit flipped in byte " + at);
+        assertRejected(damaged, Arrays.copyOf(intact, at), newest, "cut off at byte " + at);
+    }
+
+    @Test
+    void damageAtEveryByteOfASmallChainIsRejected() throws IOException {
+        put(5, 10);
+        Path full = backup();
+        keys.pollFirstEntry();
+        Path incremental = backup();
+        for (Path file : List.of(full, incremental)) {
+            byte[] intact = Files.readAllBytes(file);
+            for (int at = 0; at < intact.length; at++) {
+                assertDamageIsRejected(file, intact, at, incremental);
+            }
+            assertRejected(file, Arrays.copyOf(intact, intact.length + 1), incremental, "one more byte");
+            Files.write(file, intact);
+        }
+        assertEquals(keys.keySet(), read(incremental).keySet());
+    }
+
+    @Test
+    void damageInAnyBlockIsRejectedAlsoIfItsKeysWereDeleted() throws IOException {
+        put(70, 20_000);
+        Path full = backup();
+        keys.clear();
+        Path incremental = backup();
+        assertTrue(BackupFile.read(full).trailer().blocks() > 1, WITH_SEED);
+        byte[] intact = Files.readAllBytes(full);
+        for (int i = 0; i < 20; i++) {
+            assertDamageIsRejected(full, intact, random.nextInt(intact.length), incremental);
+        }
+    }
+
+    @Test
+    void incrementalBackupNeedsItsOwnParent() throws IOException {
+        Path full = backup();
+        Path second = backup();
+        Path third = backup();
+        Files.copy(full, second, StandardCopyOption.REPLACE_EXISTING);
+        String replaced = assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
+        assertTrue(replaced.endsWith(second.getFileName() + ", which was replaced."), replaced);
+        Files.delete(second);
+        String missing = assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
+        assertTrue(missing.endsWith("which is not in its directory."), missing);
+    }
+
+    @Test
+    void timeSelectsTheBackupsUpToIt() throws IOException {
+        List<Path> files = List.of(backup(), backup(), backup());
+        assertEquals(files, BackupDirectory.select(folder, null));
+        assertEquals(files.subList(0, 2), BackupDirectory.select(folder, Instant.ofEpochSecond(120)));
+        assertEquals(files.subList(0, 1), BackupDirectory.select(folder, Instant.ofEpochSecond(119)));
+        assertThrows(KeySpaceException.class, () -> BackupDirectory.select(folder, Instant.ofEpochSecond(59)));
+    }
+
+    @Test
+    void concurrentBackupLosesItsFile() throws IOException {
+        try (PendingBackup first = new PendingBackup(folder, true)) {
+            first.claim();
+            Path second = backup();
+            assertFalse(Files.exists(first.path()));
+            BackupFile.Header header = BackupFile.read(second).header();
+            assertThrows(KeySpaceException.class, () -> first.publish(header));
+        }
+    }
+}
