@@ -28,7 +28,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     static final String PREFIX = "jdbc:flotilla:";
 
     static final int DEFAULT_PORT = 7411;
-    private static final String DEFAULT_DATABASE = "main";
+    static final String DEFAULT_DATABASE = "main";
     private static final String FORMS = "jdbc:flotilla:mem:NAME, jdbc:flotilla:file:PATH,"
             + " jdbc:flotilla:node:PATH;LISTEN=host:port;PEERS=host:port,host:port,host:port, or"
             + " jdbc:flotilla://host:port/DATABASE";

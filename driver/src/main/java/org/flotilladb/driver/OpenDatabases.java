@@ -178,18 +178,19 @@ final class OpenDatabases {
 
     /**
      * Closes a database in a directory whose Stores have stopped, so that the next connection opens the directory
-     * again. A database in memory stays closed, because it would be empty; it reports why it has stopped. The caller
-     * holds the lock of the database.
+     * again. A database in memory stays closed, because it would be empty; it reports why it has stopped. Also
+     * closes a database that a restore has replaced. The caller holds the lock of the database.
      */
     private static void closeIfStopped(Open open, JdbcUrl url) {
         KeySpace keySpace = keySpace(url);
-        if (url.kind() != JdbcUrl.Kind.MEMORY && keySpace != null && keySpace.failure() != null) {
+        boolean hasStopped = url.kind() != JdbcUrl.Kind.MEMORY && keySpace != null && keySpace.failure() != null;
+        if (hasStopped || (open.database != null && open.database.isReplaced())) {
             close(open);
         }
     }
 
     /** Installs the shutdown hook that closes the databases. Throws if the process is ending. */
-    private static void installShutdownHook() throws SQLException {
+    static void installShutdownHook() throws SQLException {
         synchronized (OPEN) {
             if (shutdownHook == null && !ended) {
                 Thread hook = new Thread(OpenDatabases::closeAll, "flotilla-shutdown");
@@ -266,23 +267,7 @@ final class OpenDatabases {
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
             SqlDatabases.preload();
         }
-        KeySpace keySpace = switch (url.kind()) {
-            case MEMORY -> EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
-            case FILE ->
-                EmbeddedNodeLoader.find()
-                        .openFile(
-                                url.path(),
-                                url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0,
-                                regionSplitBytes(url),
-                                url.flag(UrlSetting.IFEXISTS));
-            case CLUSTER ->
-                ClusterKeySpaces.connect(
-                        url.hosts(),
-                        ConnectionSecurity.of(url),
-                        url.number(UrlSetting.OPERATION_TIMEOUT_MS),
-                        loginTimeoutSeconds);
-            case NODE -> OpenNodes.connect(url);
-        };
+        KeySpace keySpace = openKeySpace(url, loginTimeoutSeconds);
         if (keySpace instanceof RegionKeySpace regions) {
             // The rest of the heap is for everything else in this process.
             long allTransactionsBytes =
@@ -306,6 +291,26 @@ final class OpenDatabases {
             open.keySpace = keySpace;
         }
         return olderDatabasesWarning;
+    }
+
+    static KeySpace openKeySpace(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+        return switch (url.kind()) {
+            case MEMORY -> EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
+            case FILE ->
+                EmbeddedNodeLoader.find()
+                        .openFile(
+                                url.path(),
+                                url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0,
+                                regionSplitBytes(url),
+                                url.flag(UrlSetting.IFEXISTS));
+            case CLUSTER ->
+                ClusterKeySpaces.connect(
+                        url.hosts(),
+                        ConnectionSecurity.of(url),
+                        url.number(UrlSetting.OPERATION_TIMEOUT_MS),
+                        loginTimeoutSeconds);
+            case NODE -> OpenNodes.connect(url);
+        };
     }
 
     private static long transactionBytes(JdbcUrl url) throws SQLException {
@@ -340,7 +345,7 @@ final class OpenDatabases {
      * Returns the name of the database. After a directory was renamed, its database keeps the original name. A server
      * may have added other databases.
      */
-    private static String name(JdbcUrl url, List<String> names) {
+    static String name(JdbcUrl url, List<String> names) {
         boolean renamed = url.kind() == JdbcUrl.Kind.FILE && !names.isEmpty() && !names.contains(url.name());
         return renamed ? names.get(0) : url.name();
     }

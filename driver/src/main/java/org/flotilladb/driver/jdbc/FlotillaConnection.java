@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.message.DbException;
 
@@ -219,7 +220,7 @@ public final class FlotillaConnection implements Connection {
     }
 
     private PreparedStatement prepare(String sql, TextMaker maker) throws SQLException {
-        String text = CsvCalls.forH2(sql);
+        String text = BackupStatements.forH2(CsvCalls.forH2(sql));
         return new FlotillaPreparedStatement(this, text, h2 -> maker.make(h2, text));
     }
 
@@ -240,7 +241,8 @@ public final class FlotillaConnection implements Connection {
 
     private CallableStatement call(String sql, int type, int concurrency) throws SQLException {
         UnsupportedStatements.check(sql);
-        return PreparedCall.of(this, sql, h2 -> h2.prepareCall(sql, type, concurrency));
+        String text = BackupStatements.forH2(sql);
+        return PreparedCall.of(this, text, h2 -> h2.prepareCall(text, type, concurrency));
     }
 
     /** Returns metadata that always use the newest catalog, however old the object is. */
@@ -384,12 +386,15 @@ public final class FlotillaConnection implements Connection {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
+        if (type == DatabaseBackups.class) {
+            return type.cast(session().backups());
+        }
         return type == DatabaseJobs.class ? type.cast(session.jobs()) : h2().unwrap(type);
     }
 
     @Override
     public boolean isWrapperFor(Class<?> type) throws SQLException {
-        return type.isInstance(this) || type == DatabaseJobs.class || h2().isWrapperFor(type);
+        return type.isInstance(this) || type == DatabaseJobs.class || type == DatabaseBackups.class || h2().isWrapperFor(type);
     }
 
     @Override

@@ -93,7 +93,7 @@ class FlotillaStatement implements Statement {
             connection.close();
             return result;
         }
-        String text = CsvCalls.forH2(sql);
+        String text = BackupStatements.forH2(CsvCalls.forH2(sql));
         return run(text, h2 -> work.run(h2, text));
     }
 

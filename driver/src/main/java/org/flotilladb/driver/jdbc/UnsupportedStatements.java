@@ -11,7 +11,7 @@ import org.flotilladb.engine.SqlScanner;
 
 /**
  * Rejects statements of H2 that would change only the catalog mirror of this process: they would close it or lock it
- * for all connections, or save it without rows.
+ * for all connections.
  */
 final class UnsupportedStatements {
     private static final int FEATURE_NOT_SUPPORTED = 50100;
@@ -21,8 +21,6 @@ final class UnsupportedStatements {
             "SHUTDOWN",
             "a database in this process closes with its last connection (first run SET DB_CLOSE_DELAY 0 if it has a"
                     + " delay); SIGTERM stops a node",
-            "BACKUP",
-            "close the database and copy its directory, or write its statements to a file with SCRIPT TO",
             "SET EXCLUSIVE",
             "use transactions and locks",
             "SET AUTHENTICATOR",
@@ -31,7 +29,7 @@ final class UnsupportedStatements {
             "start the nodes of a cluster with ./flotilla server");
 
     private static final Pattern FIRST_WORDS = Pattern.compile(
-            "(?:^|;) *(SHUTDOWN|BACKUP|SET +(?:EXCLUSIVE|AUTHENTICATOR|CLUSTER))\\b", Pattern.CASE_INSENSITIVE);
+            "(?:^|;) *(SHUTDOWN|SET +(?:EXCLUSIVE|AUTHENTICATOR|CLUSTER))\\b", Pattern.CASE_INSENSITIVE);
 
     private static final Pattern SHUTDOWN =
             Pattern.compile("\\s*+SHUTDOWN(\\s+(IMMEDIATELY|COMPACT|DEFRAG))?[\\s;]*", Pattern.CASE_INSENSITIVE);
@@ -47,7 +45,6 @@ final class UnsupportedStatements {
     static void check(String sql) throws SQLException {
         if (sql == null
                 || !(contains(sql, "SHUTDOWN")
-                        || contains(sql, "BACKUP")
                         || contains(sql, "EXCLUSIVE")
                         || contains(sql, "AUTHENTICATOR")
                         || contains(sql, "CLUSTER"))) {

@@ -345,7 +345,6 @@ class StatementContractTest {
                 "SELECT ';''SHUTDOWN'; SHUTDOWN",
                 "/* nested /* comment */ */ SHUTDOWN",
                 "SELECT 1 AS a$$b; SHUTDOWN; SELECT 2 AS c$$d",
-                "BACKUP TO 'x.zip'",
                 "SET EXCLUSIVE 1",
                 "SET CLUSTER ''"
             })
