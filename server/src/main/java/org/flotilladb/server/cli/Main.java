@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
 import java.util.Properties;
+import org.flotilladb.server.cli.backup.BackupCommand;
+import org.flotilladb.server.cli.backup.RestoreCommand;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.recover.RecoverCommand;
@@ -33,6 +35,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
             StatusCommand.class,
             ClusterCommand.class,
             CheckCommand.class,
+            BackupCommand.class,
+            RestoreCommand.class,
             CertsCommand.class,
             RecoverCommand.class,
             BenchCommand.class,
@@ -169,8 +173,8 @@ public final class Main implements Runnable {
     @Override
     public void run() {
         throw new UsageException(
-                "a command is missing: demo, server, shell, status, cluster, check, certs, recover, bench, classpath, simulate"
-                        + " or history (see 'flotilla --help')");
+                "a command is missing: demo, server, shell, status, cluster, check, backup, restore, certs, recover, bench,"
+                        + " classpath, simulate or history (see 'flotilla --help')");
     }
 
     private static PrintStream utf8(FileDescriptor descriptor) {

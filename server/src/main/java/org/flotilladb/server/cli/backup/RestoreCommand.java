@@ -1,0 +1,168 @@
+package org.flotilladb.server.cli.backup;
+
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.TemporalAccessor;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.driver.DatabaseRestores;
+import org.flotilladb.engine.backup.VerifiedBackup;
+import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NodeAddresses;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code restore} creates a database from a backup. It also lists and verifies backups. */
+@Command(
+        name = "restore",
+        description = "Create a database from a backup. The database must be new or empty.",
+        footer = {"", "The database appears only when it is complete. It has the users and passwords of the backup."})
+public final class RestoreCommand implements Callable<Integer> {
+    @Parameters(
+            index = "0",
+            paramLabel = "SOURCE",
+            description = "The file of a backup, or a directory for its newest backup.")
+    private Path source;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "URL",
+            description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster to keep the name of the database.")
+    private String url;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description = "Use the newest backup up to this time: '2027-01-31 02:00', or 2027-01-31T02:00Z for UTC.")
+    private String at;
+
+    @Option(names = "--list", description = "Only list the backups. Needs no URL.")
+    private boolean list;
+
+    @Option(names = "--verify", description = "Only read the backup and compare its checksums. Needs no URL.")
+    private boolean verify;
+
+    @Option(names = "--discard", description = "Only remove what an interrupted restore has written to the URL.")
+    private boolean discard;
+
+    @Mixin
+    private ThreadsOption threads;
+
+    @Mixin
+    private ConnectionOptions connections;
+
+    @Override
+    public Integer call() throws SQLException {
+        checkArguments();
+        if (list) {
+            list();
+        } else if (discard) {
+            discard();
+        } else {
+            String result;
+            try (BackupProgressBar bar = BackupProgressBar.onStandardError()) {
+                result = restore(bar);
+            }
+            System.out.println(result);
+        }
+        return 0;
+    }
+
+    private void checkArguments() throws SQLException {
+        if (Stream.of(list, verify, discard).filter(Boolean::booleanValue).count() > 1) {
+            throw new UsageException("--list, --verify and --discard exclude each other");
+        }
+        if (source.toString().startsWith("jdbc:")) {
+            throw new UsageException("the backup comes first: flotilla restore SOURCE URL");
+        }
+        if ((list || verify) != (url == null)) {
+            throw new UsageException(
+                    url == null
+                            ? "the URL of the new database is missing, for example jdbc:flotilla:file:restored"
+                            : "--list and --verify restore nothing: omit the URL");
+        }
+        if (url != null) {
+            // Reports a wrong URL before the verification, which may take long.
+            String full = NodeAddresses.url("restore", url);
+            if (!DatabaseAccess.accepts(full)) {
+                throw new UsageException("restore wants a URL that begins with jdbc:flotilla:");
+            }
+            DatabaseAccess.security(full, connections.login());
+        }
+    }
+
+    private void list() throws SQLException {
+        int damaged = 0;
+        for (Path file : StoredBackups.list(source)) {
+            try {
+                System.out.println(file.getFileName() + ": " + StoredBackups.describe(file).summary());
+            } catch (SQLException e) {
+                System.out.println(file.getFileName() + ": " + ErrorFormatter.of(e));
+                damaged++;
+            }
+        }
+        if (damaged > 0) {
+            throw new CliException("not all backups in " + source + " are readable; take a new one with --full");
+        }
+    }
+
+    private void discard() throws SQLException {
+        String target = NodeAddresses.isUrl(url)
+                ? url
+                : target(StoredBackups.describe(StoredBackups.list(source).get(0)).database());
+        System.out.println(
+                DatabaseRestores.discard(target, connections.login())
+                        ? "The unfinished restore is removed."
+                        : "The database has no unfinished restore.");
+    }
+
+    private String restore(BackupProgressBar bar) throws SQLException {
+        int threadCount = threads.count();
+        VerifiedBackup backup = StoredBackups.verify(source, at == null ? null : time(at), bar);
+        String what = backup.info().file() + ": " + backup.info().summary() + ".";
+        if (verify) {
+            return "Verified " + what;
+        }
+        String target = target(backup.info().database());
+        String name = DatabaseRestores.restore(backup, target, connections.login(), threadCount, bar);
+        return "Restored the database " + name + " from " + what;
+    }
+
+    private String target(String database) {
+        if (NodeAddresses.isUrl(url)) {
+            return url;
+        }
+        // The name comes from a file, and must not add settings to the URL.
+        if (database.contains(";") || database.contains("?")) {
+            throw new UsageException("the name '" + database + "' does not fit a URL: use jdbc:flotilla://HOST:PORT/NAME");
+        }
+        return NodeAddresses.url("restore", url) + "/" + database;
+    }
+
+    private static Instant time(String text) {
+        try {
+            TemporalAccessor time = DateTimeFormatter.ISO_DATE_TIME.parseBest(
+                    text.strip().replace(' ', 'T'), OffsetDateTime::from, LocalDateTime::from);
+            return time instanceof LocalDateTime local
+                    ? local.atZone(ZoneId.systemDefault()).toInstant()
+                    : Instant.from(time);
+        } catch (DateTimeParseException e) {
+            throw new UsageException(
+                    "--at wants a time such as '2027-01-31 02:00' or 2027-01-31T02:00:00Z, but got '" + text + "'");
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package org.flotilladb.server.cli.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.server.cli.CapturedMain;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands {@code backup} and {@code restore}, and the statement {@code BACKUP TO}, on real Stores. */
+@Timeout(120)
+class BackupCommandTest {
+    private static final String SOURCE = "jdbc:flotilla:mem:shop";
+
+    @TempDir
+    private Path folder;
+
+    private String backups;
+    private Connection source;
+    private Statement statement;
+
+    @BeforeEach
+    void open() throws SQLException {
+        backups = folder.resolve("backups").toString();
+        source = DriverManager.getConnection(SOURCE);
+        statement = source.createStatement();
+        statement.execute("CREATE TABLE t (id INT PRIMARY KEY) AS VALUES 1, 2, 3");
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        source.close();
+    }
+
+    private static String run(String... arguments) {
+        CapturedMain run = CapturedMain.run(arguments);
+        assertEquals(0, run.code(), run.err());
+        return run.out();
+    }
+
+    private static void assertFails(int code, String part, String... arguments) {
+        CapturedMain run = CapturedMain.run(arguments);
+        assertTrue(run.err().contains(part), run.err());
+        assertEquals(code, run.code());
+    }
+
+    private static long sum(Connection connection) throws SQLException {
+        try (Statement query = connection.createStatement();
+                ResultSet row = query.executeQuery("SELECT SUM(id) FROM t")) {
+            row.next();
+            return row.getLong(1);
+        }
+    }
+
+    @Test
+    void restoreCreatesADirectoryFromTheNewestBackup() throws SQLException {
+        assertTrue(run("backup", SOURCE, backups).contains(": full backup of shop at "));
+        statement.execute("DELETE FROM t WHERE id = 2");
+        assertTrue(run("backup", SOURCE, backups).contains(": incremental backup of shop at "));
+        assertEquals(2, run("restore", backups, "--list").lines().count());
+        assertTrue(run("restore", backups, "--verify", "--at", "2999-01-01 00:00").startsWith("Verified "));
+
+        String url = "jdbc:flotilla:file:" + folder.resolve("copy");
+        assertTrue(run("restore", backups, url).startsWith("Restored the database copy from "));
+        try (Connection copy = DriverManager.getConnection(url)) {
+            assertEquals(4, sum(copy));
+            assertFails(1, "has the backups of the database shop", "backup", url, backups);
+        }
+        assertTrue(run("backup", SOURCE, backups, "--full").contains(": full backup"));
+    }
+
+    @Test
+    void embeddedNodeContinuesWithTheRestoredDatabase() throws Exception {
+        run("backup", SOURCE, backups);
+        String address;
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            address = "127.0.0.1:" + socket.getLocalPort();
+        }
+        try (FlotillaDataSource application = new FlotillaDataSource()) {
+            application.setUrl("jdbc:flotilla:node:" + folder.resolve("node") + ";DATABASE=shop;LISTEN=" + address);
+            try (Connection early = application.getConnection()) {
+                run("restore", backups, address);
+                assertEquals("08003", assertThrows(SQLException.class, () -> sum(early)).getSQLState());
+                try (Connection later = application.getConnection()) {
+                    assertEquals(6, sum(later));
+                }
+            }
+            assertFails(1, "is not empty", "restore", backups, address);
+        }
+    }
+
+    @Test
+    void damagedBackupCreatesNoDirectory() throws Exception {
+        Path file = folder.resolve("shop.backup");
+        run("backup", SOURCE, file.toString());
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
+        assertFails(1, "is cut off", "restore", file.toString(), "jdbc:flotilla:file:" + folder.resolve("copy"));
+        assertFalse(Files.exists(folder.resolve("copy")));
+    }
+
+    @Test
+    void backupStatementIsAnUpdateAndTakesExpressions() throws SQLException {
+        assertEquals(0, statement.executeUpdate("/* nightly */ backup to '" + backups + "' -- comment"));
+        statement.execute("SELECT '; BACKUP TO 1'; BACKUP TO '" + backups + "' || '/'; DELETE FROM t");
+        try (PreparedStatement prepared = source.prepareStatement("BACKUP TO ?")) {
+            prepared.setString(1, backups);
+            assertFalse(prepared.execute());
+        }
+        assertEquals(3, StoredBackups.list(Path.of(backups)).size());
+    }
+
+    @Test
+    void wrongArgumentsAreExplained() {
+        assertFails(2, "the URL of the new database is missing", "restore", backups);
+        assertFails(2, "the backup comes first", "restore", SOURCE, backups);
+        assertFails(2, "--at wants a time", "restore", backups, "--verify", "--at", "yesterday");
+        assertFails(2, "--threads must be from 1 to 16", "backup", SOURCE, backups, "--threads", "0");
+        assertFails(1, "does not exist", "restore", backups, "--verify");
+        assertFails(1, "90146", "backup", "jdbc:flotilla:file:" + folder.resolve("typo"), backups);
+    }
+}
