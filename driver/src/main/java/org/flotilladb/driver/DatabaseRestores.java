@@ -58,7 +58,11 @@ public final class DatabaseRestores {
     }
 
     private static <T> T onKeySpace(JdbcUrl url, Work<T> work) throws SQLException {
-        try (KeySpace keySpace = OpenDatabases.openKeySpace(url, 0)) {
+        // Only a login at the database of the cluster's administrators may allocate the number of a database.
+        JdbcUrl login = ConnectionSecurity.isEncrypted(url)
+                ? new JdbcUrl(url.kind(), JdbcUrl.DEFAULT_DATABASE, url.path(), url.hosts(), url.settings())
+                : url;
+        try (KeySpace keySpace = OpenDatabases.openKeySpace(login, 0)) {
             String name = OpenDatabases.name(url, SqlDatabases.names(keySpace));
             // Nodes check the logins of remote clients only.
             boolean administersCluster = ConnectionSecurity.isEncrypted(url) && name.equals(JdbcUrl.DEFAULT_DATABASE);

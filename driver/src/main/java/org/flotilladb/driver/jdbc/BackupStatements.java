@@ -7,7 +7,8 @@ import org.flotilladb.engine.SqlText;
 
 /** Translates {@code BACKUP TO} into a call of {@code FLOTILLA_BACKUP}. H2 would save its catalog mirror, which has no rows. Stateless. */
 final class BackupStatements {
-    private static final Pattern BACKUP = Pattern.compile("(?:^|;) *+(BACKUP ++TO)\\b([^;]*[^; ])", Pattern.CASE_INSENSITIVE);
+    private static final Pattern BACKUP =
+            Pattern.compile("(?:^|;) *+(BACKUP ++TO)\\b([^;]*[^; ])", Pattern.CASE_INSENSITIVE);
 
     /** Like {@code BACKUP} and unlike {@code CALL}, an assignment has no result set. */
     private static final String CALL = "SET @FLOTILLA_BACKUP = FLOTILLA.FLOTILLA_BACKUP(";

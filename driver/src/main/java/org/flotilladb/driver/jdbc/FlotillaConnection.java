@@ -394,7 +394,10 @@ public final class FlotillaConnection implements Connection {
 
     @Override
     public boolean isWrapperFor(Class<?> type) throws SQLException {
-        return type.isInstance(this) || type == DatabaseJobs.class || type == DatabaseBackups.class || h2().isWrapperFor(type);
+        return type.isInstance(this)
+                || type == DatabaseJobs.class
+                || type == DatabaseBackups.class
+                || h2().isWrapperFor(type);
     }
 
     @Override

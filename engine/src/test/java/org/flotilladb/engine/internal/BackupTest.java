@@ -34,6 +34,7 @@ import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.factory.LobValues;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.engine.internal.backup.file.BackupChain;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.junit.jupiter.api.AfterEach;
@@ -152,7 +153,9 @@ class BackupTest {
         try (SqlSession app = target.process().connect("APP", "app".toCharArray(), Map.of())) {
             check(app, "SELECT N FROM V", "3");
             assertFails("90040", "Admin rights", () -> app.backups().take(folder.toString(), false, 1, SILENT));
-            assertEquals("90040", fails(app, "CALL FLOTILLA_BACKUP('" + folder + "')").getSQLState());
+            assertEquals(
+                    "90040",
+                    fails(app, "CALL FLOTILLA_BACKUP('" + folder + "')").getSQLState());
         }
     }
 
@@ -200,6 +203,16 @@ class BackupTest {
                 check(copy, FINDINGS, "");
             }
         }
+    }
+
+    @Test
+    void backupIsFullAfterTheLongestChain() throws SQLException {
+        for (int i = 0; i < BackupChain.MAX_FILES; i++) {
+            assertEquals(i > 0, backup().isIncremental());
+        }
+        check(restored(), "SELECT COUNT(*) FROM T", "0");
+        assertFalse(backup().isIncremental());
+        assertTrue(notes.get(0).contains("49 incremental ones"), notes.toString());
     }
 
     @Test
@@ -253,14 +266,13 @@ class BackupTest {
     }
 
     @Test
-    void failedBackupLeavesEarlierOnesAndNoFile() throws Exception {
+    void cancelledBackupLeavesEarlierOnesAndNoFile() throws Exception {
         Path first = backup().file();
         run(session, FILL);
-        assertFails("57014", "stop", () -> backup(midway(() -> {
-            throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "stop");
-        })));
+        SqlSession other = source.session();
+        assertFails("57014", "cancelled", () -> backup(midway(() -> run(other, "CALL FLOTILLA_CANCEL_JOB(2)"))));
         assertEquals(List.of(first), files());
-        check(session, "SELECT STATE FROM FLOTILLA.JOBS ORDER BY JOB_ID", "DONE;FAILED");
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS ORDER BY JOB_ID", "DONE;CANCELLED");
         check(restored(), "SELECT COUNT(*) FROM T", "0");
     }
 
@@ -306,7 +318,9 @@ class BackupTest {
     @Test
     void protectedClusterRejectsBackupsFromSqlOnly() throws SQLException {
         source.cluster.protect();
-        assertEquals("42501", fails(session, "CALL FLOTILLA_BACKUP('" + folder + "')").getSQLState());
+        assertEquals(
+                "42501",
+                fails(session, "CALL FLOTILLA_BACKUP('" + folder + "')").getSQLState());
         assertFalse(backup().isIncremental());
     }
 
@@ -327,7 +341,10 @@ class BackupTest {
         run(session, FILL);
         backup();
         SqlSession existing = target.session();
-        assertFails("55000", "is not empty", () -> restore(folder, midway(() -> run(existing, "CREATE TABLE MINE(N INT)"))));
+        assertFails(
+                "55000",
+                "is not empty",
+                () -> restore(folder, midway(() -> run(existing, "CREATE TABLE MINE(N INT)"))));
         target.cluster.removeDropped();
         assertEquals(0, target.cluster.liveKeysWithPrefix(CatalogKeys.tables(2)));
         check(existing, "SELECT COUNT(*) FROM MINE", "0");
@@ -338,8 +355,10 @@ class BackupTest {
         backup();
         SqlDatabase empty = target.process();
         SqlSession idle = target.session(empty);
-        assertFails("28000", "only its administrator", () -> StoredBackups.verify(folder, null, SILENT)
-                .restore(main(target, "wrong"), 1, SILENT));
+        assertFails(
+                "28000",
+                "only its administrator",
+                () -> StoredBackups.verify(folder, null, SILENT).restore(main(target, "wrong"), 1, SILENT));
 
         check(restored(), "SELECT COUNT(*) FROM T", "0");
         assertFails("08003", "has replaced", () -> run(idle, "CREATE TABLE LOST(N INT)"));
@@ -351,8 +370,10 @@ class BackupTest {
     void restoreDoesNotLockTheAdministratorOut() throws SQLException {
         backup();
         RestoreTarget asOther = new RestoreTarget(target.cluster.process(), "main", "OTHER", "", true);
-        assertFails("55000", "OTHER is no administrator", () -> StoredBackups.verify(folder, null, SILENT)
-                .restore(asOther, 1, SILENT));
+        assertFails(
+                "55000",
+                "OTHER is no administrator",
+                () -> StoredBackups.verify(folder, null, SILENT).restore(asOther, 1, SILENT));
     }
 
     private void killRestore() throws SQLException {

@@ -26,7 +26,10 @@ public final class BackupErrors {
         try {
             return work.run();
         } catch (DamagedBackupException e) {
-            throw error(e.getMessage() + " Use another copy of the file, or an earlier backup.", ErrorCode.FILE_CORRUPTED_1, e);
+            throw error(
+                    e.getMessage() + " Use another copy of the file, or an earlier backup.",
+                    ErrorCode.FILE_CORRUPTED_1,
+                    e);
         } catch (IOException e) {
             throw error("Cannot use " + path + " for backups: " + reason(e) + ".", ErrorCode.IO_EXCEPTION_1, e);
         } catch (KeySpaceException e) {

@@ -93,7 +93,8 @@ final class BackupJob {
     private OwnedJob takeJob(String description) {
         if (database.jobs().unfinished(JobKind.BACKUP).stream()
                 .anyMatch(other -> other.description().equals(description))) {
-            listener.note("An earlier backup " + description + " has not ended. This one replaces it if it was interrupted.");
+            listener.note(
+                    "An earlier backup " + description + " has not ended. This one replaces it if it was interrupted.");
         }
         OwnedJob resumed = jobs.resume(JobKind.BACKUP, description);
         return resumed != null ? resumed : jobs.start(JobKind.BACKUP, description);
@@ -117,11 +118,14 @@ final class BackupJob {
             Path previous = pending.claim();
             BackupFile.Header header;
             try {
-                header = write(pending.path(), full || previous == null ? BackupChain.EMPTY : parent(previous), workers);
+                header =
+                        write(pending.path(), full || previous == null ? BackupChain.EMPTY : parent(previous), workers);
             } catch (DamagedBackupException e) {
                 listener.note(e.getMessage() + " Therefore this backup is a full one.");
                 header = write(pending.path(), BackupChain.EMPTY, workers);
             }
+            // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
+            job.save(new byte[0]);
             return pending.publish(header).info();
         }
     }

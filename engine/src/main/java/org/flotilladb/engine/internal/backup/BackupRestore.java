@@ -36,7 +36,8 @@ public final class BackupRestore implements VerifiedBackup {
                     catalog.add(keys.value());
                 }
                 if (keys.keys() % REPORT_KEYS == 1 || keys.value().length >= LARGE_VALUE_BYTES) {
-                    listener.progress("Verifying", keys.keys(), chain.newest().trailer().keys(), keys.sizeBytes());
+                    listener.progress(
+                            "Verifying", keys.keys(), chain.newest().trailer().keys(), keys.sizeBytes());
                 }
             }
         }

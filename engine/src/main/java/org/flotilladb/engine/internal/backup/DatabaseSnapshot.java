@@ -34,8 +34,9 @@ final class DatabaseSnapshot implements KeyCursor {
     DatabaseSnapshot(KeyTransaction reader, long database) {
         this.reader = reader;
         this.portable = new PortableKeys(database);
-        this.prefixes =
-                CatalogKeys.all(database).stream().sorted(Arrays::compareUnsigned).iterator();
+        this.prefixes = CatalogKeys.all(database).stream()
+                .sorted(Arrays::compareUnsigned)
+                .iterator();
         this.tables = CatalogKeys.tables(database);
         this.lobs = CatalogKeys.lobs(database);
         this.announcement = CatalogKeys.announcement(database);

@@ -109,7 +109,8 @@ public final class RestoreCommand implements Callable<Integer> {
         int damaged = 0;
         for (Path file : StoredBackups.list(source)) {
             try {
-                System.out.println(file.getFileName() + ": " + StoredBackups.describe(file).summary());
+                System.out.println(
+                        file.getFileName() + ": " + StoredBackups.describe(file).summary());
             } catch (SQLException e) {
                 System.out.println(file.getFileName() + ": " + ErrorFormatter.of(e));
                 damaged++;
@@ -123,7 +124,8 @@ public final class RestoreCommand implements Callable<Integer> {
     private void discard() throws SQLException {
         String target = NodeAddresses.isUrl(url)
                 ? url
-                : target(StoredBackups.describe(StoredBackups.list(source).get(0)).database());
+                : target(StoredBackups.describe(StoredBackups.list(source).get(0))
+                        .database());
         System.out.println(
                 DatabaseRestores.discard(target, connections.login())
                         ? "The unfinished restore is removed."
@@ -148,7 +150,8 @@ public final class RestoreCommand implements Callable<Integer> {
         }
         // The name comes from a file, and must not add settings to the URL.
         if (database.contains(";") || database.contains("?")) {
-            throw new UsageException("the name '" + database + "' does not fit a URL: use jdbc:flotilla://HOST:PORT/NAME");
+            throw new UsageException(
+                    "the name '" + database + "' does not fit a URL: use jdbc:flotilla://HOST:PORT/NAME");
         }
         return NodeAddresses.url("restore", url) + "/" + database;
     }

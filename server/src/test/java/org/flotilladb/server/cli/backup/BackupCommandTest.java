@@ -1,10 +1,12 @@
 package org.flotilladb.server.cli.backup;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -17,8 +19,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.server.cli.CapturedMain;
+import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.ServerNode;
+import org.flotilladb.server.node.access.NodeSecurity;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +68,12 @@ class BackupCommandTest {
         assertEquals(code, run.code());
     }
 
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
     private static long sum(Connection connection) throws SQLException {
         try (Statement query = connection.createStatement();
                 ResultSet row = query.executeQuery("SELECT SUM(id) FROM t")) {
@@ -76,7 +88,8 @@ class BackupCommandTest {
         statement.execute("DELETE FROM t WHERE id = 2");
         assertTrue(run("backup", SOURCE, backups).contains(": incremental backup of shop at "));
         assertEquals(2, run("restore", backups, "--list").lines().count());
-        assertTrue(run("restore", backups, "--verify", "--at", "2999-01-01 00:00").startsWith("Verified "));
+        assertTrue(
+                run("restore", backups, "--verify", "--at", "2999-01-01 00:00").startsWith("Verified "));
 
         String url = "jdbc:flotilla:file:" + folder.resolve("copy");
         assertTrue(run("restore", backups, url).startsWith("Restored the database copy from "));
@@ -90,20 +103,39 @@ class BackupCommandTest {
     @Test
     void embeddedNodeContinuesWithTheRestoredDatabase() throws Exception {
         run("backup", SOURCE, backups);
-        String address;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + socket.getLocalPort();
-        }
+        String address = "127.0.0.1:" + freePort();
         try (FlotillaDataSource application = new FlotillaDataSource()) {
             application.setUrl("jdbc:flotilla:node:" + folder.resolve("node") + ";DATABASE=shop;LISTEN=" + address);
             try (Connection early = application.getConnection()) {
                 run("restore", backups, address);
-                assertEquals("08003", assertThrows(SQLException.class, () -> sum(early)).getSQLState());
+                assertEquals(
+                        "08003",
+                        assertThrows(SQLException.class, () -> sum(early)).getSQLState());
                 try (Connection later = application.getConnection()) {
                     assertEquals(6, sum(later));
                 }
             }
             assertFails(1, "is not empty", "restore", backups, address);
+        }
+    }
+
+    @Test
+    void administratorOfAProtectedClusterReplacesAnEmptyDatabase() throws Exception {
+        statement.execute("CREATE USER sa PASSWORD 'secret' ADMIN");
+        run("backup", SOURCE, backups);
+        Path certificates = folder.resolve("certs");
+        run("certs", certificates.toString(), "localhost");
+        String address = "127.0.0.1:" + freePort();
+        NodeOptions options = NodeOptions.of(folder.resolve("node"), address)
+                .withSecurity(NodeSecurity.of(certificates.resolve("localhost"), false, null));
+        String url = "jdbc:flotilla://" + address + "/shop;CERTS=" + certificates.resolve("client-SA");
+        try (ServerNode node = ServerNode.start(options, problem -> {}, notice -> {})) {
+            DriverManager.getConnection(url).close();
+            run("restore", backups, url);
+            try (Connection copy = DriverManager.getConnection(url)) {
+                assertEquals(6, sum(copy));
+            }
+            assertTrue(run("backup", url, backups).contains(": incremental backup"));
         }
     }
 
@@ -126,6 +158,21 @@ class BackupCommandTest {
             assertFalse(prepared.execute());
         }
         assertEquals(3, StoredBackups.list(Path.of(backups)).size());
+    }
+
+    @Test
+    void cancelledStatementEndsItsJob() throws SQLException {
+        statement.execute("INSERT INTO t SELECT x FROM SYSTEM_RANGE(4, 3000)");
+        Progress.listen(text -> assertDoesNotThrow(statement::cancel));
+        try {
+            SQLException e = assertThrows(SQLException.class, () -> statement.execute("BACKUP TO '" + backups + "'"));
+            assertEquals("57014", e.getSQLState());
+        } finally {
+            Progress.listen(null);
+        }
+        assertEquals(
+                "STATE\nFAILED\n", run("shell", SOURCE, "-c", "SELECT STATE FROM FLOTILLA.JOBS WHERE KIND = 'BACKUP'"));
+        assertFails(1, "no complete backup", "restore", backups, "--list");
     }
 
     @Test

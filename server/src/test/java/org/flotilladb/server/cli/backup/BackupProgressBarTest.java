@@ -31,6 +31,8 @@ class BackupProgressBarTest {
 
     @Test
     void logShowsNoPercentageBeyondTheEstimate() {
-        assertEquals(List.of("Restoring  2,000 keys  1.5 MB"), show(false, 1000).lines().toList());
+        assertEquals(
+                List.of("Restoring  2,000 keys  1.5 MB"),
+                show(false, 1000).lines().toList());
     }
 }

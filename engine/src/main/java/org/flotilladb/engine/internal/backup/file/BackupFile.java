@@ -142,7 +142,8 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
 
     private static int checksum(byte[] bytes, int length, long id, long index) {
         CRC32C crc = new CRC32C();
-        crc.update(ByteBuffer.allocate(2 * Long.BYTES).putLong(id).putLong(index).array());
+        crc.update(
+                ByteBuffer.allocate(2 * Long.BYTES).putLong(id).putLong(index).array());
         crc.update(bytes, 0, length);
         return (int) crc.getValue();
     }

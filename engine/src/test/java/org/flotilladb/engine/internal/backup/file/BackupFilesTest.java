@@ -142,10 +142,12 @@ class BackupFilesTest {
         Path second = backup();
         Path third = backup();
         Files.copy(full, second, StandardCopyOption.REPLACE_EXISTING);
-        String replaced = assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
+        String replaced =
+                assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
         assertTrue(replaced.endsWith(second.getFileName() + ", which was replaced."), replaced);
         Files.delete(second);
-        String missing = assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
+        String missing =
+                assertThrows(DamagedBackupException.class, () -> read(third)).getMessage();
         assertTrue(missing.endsWith("which is not in its directory."), missing);
     }
 
