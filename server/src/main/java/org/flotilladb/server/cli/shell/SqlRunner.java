@@ -48,18 +48,34 @@ public final class SqlRunner {
     public boolean runScript(Reader script, String source) throws IOException {
         cancelled = false;
         StatementSplitter statements = new StatementSplitter(script);
-        for (StatementSplitter.Statement next = statements.next(); next != null; next = statements.next()) {
-            if (out.checkError()) {
-                err.println("Error: standard output was closed; the statements from line " + next.line()
-                        + " on were not run");
+        InsertBatch inserts = new InsertBatch(connection, source, this::run, this::printInserted, err);
+        try {
+            for (StatementSplitter.Statement next = statements.next(inserts::flush);
+                    next != null;
+                    next = statements.next(inserts::flush)) {
+                if (out.checkError()) {
+                    if (inserts.flush()) {
+                        err.println("Error: standard output was closed; the statements from line " + next.line()
+                                + " on were not run");
+                    }
+                    return false;
+                }
+                // The interactive shell shows the result of each statement as it runs, and can cancel it.
+                boolean batched = (source != null || !interactive) && InsertBatch.accepts(next.sql());
+                boolean succeeded = batched
+                        ? inserts.add(next)
+                        : inserts.flush() && run(next.sql(), InsertBatch.where(source, next.line()));
+                if (!succeeded) {
+                    return false;
+                }
+            }
+        } catch (IOException e) {
+            if (!inserts.flush()) {
                 return false;
             }
-            String where = source == null ? "" : source + ", line " + next.line() + ": ";
-            if (!run(next.sql(), where)) {
-                return false;
-            }
+            throw e;
         }
-        return true;
+        return inserts.flush();
     }
 
     /** Whether the connection may have uncommitted changes. */
@@ -72,8 +88,12 @@ public final class SqlRunner {
         }
     }
 
-    /** Runs a statement and prints its error. Returns false if the statement failed or was cancelled. */
-    private boolean run(String sql, String where) {
+    /**
+     * Runs a statement and prints its result or error. Returns false if the statement failed or was cancelled.
+     *
+     * @param where the text before an error message
+     */
+    public boolean run(String sql, String where) {
         long startNs = System.nanoTime();
         try (Statement statement = connection.createStatement()) {
             running = statement;
@@ -110,6 +130,10 @@ public final class SqlRunner {
                 err.println("Error: the statement could not be cancelled: " + ErrorFormatter.of(e));
             }
         }
+    }
+
+    private void printInserted(long rowCount, long startNs) {
+        printSummary(rowCount == 1 ? "1 row changed" : rowCount + " rows changed", startNs);
     }
 
     private void printSummary(String what, long startNs) {

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.shell;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.SqlScanner;
 
 /**
@@ -33,11 +34,27 @@ public final class StatementSplitter {
 
     /** Returns the next statement, or null at the end. Skips statements that contain only white space and comments. */
     public Statement next() throws IOException {
+        return next(() -> true);
+    }
+
+    /**
+     * Like {@link #next()}, for a caller that has postponed statements.
+     *
+     * @param beforeWait runs before each read that may wait for input. If it returns false, this method returns null
+     */
+    Statement next(BooleanSupplier beforeWait) throws IOException {
         int c;
         do {
             SqlScanner scanner = new SqlScanner();
             StringBuilder text = new StringBuilder();
-            for (c = read(); c >= 0 && !(scanner.accept((char) c) && c == ';'); c = read()) {
+            while (true) {
+                if (!in.ready() && !beforeWait.getAsBoolean()) {
+                    return null;
+                }
+                c = read();
+                if (c < 0 || (scanner.accept((char) c) && c == ';')) {
+                    break;
+                }
                 text.append((char) c);
             }
             String code = SqlScanner.code(text.toString());
