@@ -1,11 +1,12 @@
 package org.flotilladb.server.cli;
 
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.Reader;
-import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,10 +14,16 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.TerminalDetection;
+import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.dump.DumpLoader;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpSource;
 import org.flotilladb.server.cli.shell.InteractiveShell;
+import org.flotilladb.server.cli.shell.ScriptStart;
 import org.flotilladb.server.cli.shell.SqlRunner;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -42,6 +49,13 @@ final class ShellCommand implements Callable<Integer> {
     @ArgGroup
     private Source source;
 
+    @Option(
+            names = "--dialect",
+            paramLabel = "NAME",
+            description = "Load the SQL as a dump of another database: postgresql, mysql or sqlite. Lists what was"
+                    + " left out.")
+    private String dialectName;
+
     @Mixin
     private ConnectionOptions connections;
 
@@ -59,27 +73,58 @@ final class ShellCommand implements Callable<Integer> {
                 description = "Run the statements of this file (UTF-8), then exit.")
         private Path file;
 
-        private Reader open() throws IOException {
+        private InputStream open() throws IOException {
             if (commands != null) {
-                return new StringReader(String.join("\n;\n", commands));
+                return new ByteArrayInputStream(String.join("\n;\n", commands).getBytes(StandardCharsets.UTF_8));
             }
+            return Files.newInputStream(checkedFile());
+        }
+
+        private DumpSource openDump() throws IOException {
+            if (commands == null) {
+                return DumpSource.of(checkedFile());
+            }
+            byte[] text = (String.join("\n;\n", commands) + "\n;").getBytes(StandardCharsets.UTF_8);
+            return DumpSource.of(new ByteArrayInputStream(text), "-c");
+        }
+
+        private Path checkedFile() {
             if (Files.isDirectory(file)) {
                 throw new CliException(file + " is a directory; -f wants a file with SQL statements");
             }
-            return Files.newBufferedReader(file);
+            return file;
         }
     }
 
     @Override
     public Integer call() throws IOException, SQLException {
+        if (dialectName != null) {
+            return loadDump();
+        }
         // The file is opened first, so that a wrong file name does not create a database.
-        try (Reader script = source == null ? null : source.open();
+        try (InputStream script = source == null ? null : source.open();
                 Connection connection = connections.open(url)) {
             if (script == null) {
                 return runStandardInput(connection, url);
             }
             SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
             return run(runner, script, source.file == null ? null : source.file.toString());
+        }
+    }
+
+    private int loadDump() throws IOException, SQLException {
+        DumpDialect dialect = DumpDialect.named(dialectName)
+                .orElseThrow(() -> new UsageException(
+                        "there is no dialect '" + dialectName + "'; there are postgresql, mysql and sqlite"));
+        if (source == null && TerminalDetection.isInteractive()) {
+            throw new UsageException("--dialect loads a dump; name it with -f FILE, or send it to standard input");
+        }
+        try (DumpSource dump = source == null ? DumpSource.of(System.in, "standard input") : source.openDump()) {
+            dump.check(dialect);
+            try (Connection connection = connections.open(url)) {
+                SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
+                return new DumpLoader(dump, dialect, connection, runner::run, System.err).load() ? 0 : 1;
+            }
         }
     }
 
@@ -99,16 +144,27 @@ final class ShellCommand implements Callable<Integer> {
                     .run(out);
             return 0;
         }
-        // This decoder rejects invalid UTF-8. The default decoder would replace it by question marks.
-        Reader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8.newDecoder()));
-        return run(runner, in, "standard input");
+        return run(runner, System.in, "standard input");
     }
 
-    private static int run(SqlRunner runner, Reader script, String name) throws IOException {
+    private static int run(SqlRunner runner, InputStream script, String name) throws IOException {
+        ScriptStart start = new ScriptStart(script, DumpSource.START_BYTES);
+        // This decoder rejects invalid UTF-8. The default decoder would replace it by question marks.
+        Reader in = new BufferedReader(new InputStreamReader(start, StandardCharsets.UTF_8.newDecoder()));
         try {
-            return runner.runScript(script, name) ? 0 : 1;
+            boolean succeeded = runner.runScript(in, name);
+            // A script of MySQL may succeed although its backslashes mean something else.
+            advice(start, name).ifPresent(advice -> System.err.println("Hint: " + advice));
+            return succeeded ? 0 : 1;
         } catch (CharacterCodingException e) {
-            throw new CliException(name + " is not in UTF-8; convert it first, for example with iconv", e);
+            throw new CliException(
+                    advice(start, name).orElse(name + " is not in UTF-8; convert it first, for example with iconv"), e);
         }
+    }
+
+    private static Optional<String> advice(ScriptStart start, String name) {
+        return name == null
+                ? Optional.empty()
+                : DumpDialect.recognize(start.text()).map(found -> found.advice(name));
     }
 }

@@ -1,0 +1,137 @@
+package org.flotilladb.server.cli.dump;
+
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.dump.syntax.DumpToken;
+import org.flotilladb.server.cli.dump.syntax.DumpValue;
+
+/** The definition of a column, and what the first reading has found in its values. Used by one thread. */
+final class DumpColumn {
+    private static final Pattern ZERO_DATE = Pattern.compile("0000-00-00( 00:00:00(\\.0*)?)?");
+
+    final String name;
+    final long line;
+    final SourceType source;
+
+    boolean notNull;
+    List<DumpToken> defaultValue;
+    List<DumpToken> onUpdate;
+    List<DumpToken> generated;
+    /** Whether the target database computes the values. It does not if it rejects the expression. */
+    boolean computed;
+
+    String comment;
+    /** ALWAYS or BY DEFAULT for an identity column, otherwise null. */
+    String identity;
+    /** The options of the identity as SQL. */
+    String identityOptions = "";
+    /** The next value of the identity according to the dump, or null. */
+    BigInteger nextValue;
+
+    boolean hasNull;
+    long zeroDateCount;
+    long infinityCount;
+    /** The last value that the preferred type could not hold, with its line. Null if there is none. */
+    String misfit;
+
+    private final DumpDialect dialect;
+    private final List<ColumnType> candidates;
+    private boolean hasValue;
+
+    DumpColumn(String name, long line, SourceType source, DumpDialect dialect) {
+        this.name = name;
+        this.line = line;
+        this.source = source;
+        this.dialect = dialect;
+        candidates = new ArrayList<>(isUntyped() ? TypeTranslator.anyValue() : source.candidates());
+    }
+
+    boolean isUntyped() {
+        return dialect == DumpDialect.SQLITE && !source.known();
+    }
+
+    void ignoreCase() {
+        candidates.replaceAll(type -> type.equals(ColumnType.VARCHAR) ? ColumnType.IGNORECASE : type);
+    }
+
+    /** Takes over what the first reading has found for an earlier definition of this column. */
+    void continueFrom(DumpColumn earlier) {
+        hasNull = earlier.hasNull;
+        if (earlier.hasValue || earlier.zeroDateCount > 0) {
+            if (!earlier.source
+                    .candidates()
+                    .get(0)
+                    .sql()
+                    .equals(source.candidates().get(0).sql())) {
+                throw new DumpException(
+                        line, "the type of " + name + " changes after its rows; dump the result instead");
+            }
+            candidates.clear();
+            candidates.addAll(earlier.candidates);
+            hasValue = earlier.hasValue;
+            misfit = earlier.misfit;
+            zeroDateCount = earlier.zeroDateCount;
+        }
+    }
+
+    /** Excludes the types that cannot hold the value. */
+    void observe(DumpValue value, long valueLine) {
+        hasNull |= value.kind() == DumpValue.Kind.NULL;
+        if (!value.isLiteral()) {
+            return;
+        }
+        if (isZeroDate(value)) {
+            zeroDateCount++;
+            return;
+        }
+        hasValue = true;
+        infinityCount += ColumnType.isInfinity(value, dialect) ? 1 : 0;
+        for (int i = candidates.size() - 1; i >= 0; i--) {
+            if (candidates.get(i).convert(value, dialect) == null) {
+                candidates.remove(i);
+                misfit = i == 0 ? value.excerpt() + " in line " + valueLine : misfit;
+            }
+        }
+        if (candidates.isEmpty()) {
+            throw invalid(value, valueLine);
+        }
+    }
+
+    /** MySQL's substitute for a missing date. */
+    boolean isZeroDate(DumpValue value) {
+        return dialect == DumpDialect.MYSQL
+                && type().family() == ColumnType.Family.DATE
+                && value.text() != null
+                && ZERO_DATE.matcher(value.text()).matches();
+    }
+
+    ColumnType type() {
+        return isUntyped() && !hasValue ? ColumnType.VARCHAR : candidates.get(0);
+    }
+
+    /** Returns the JDBC parameter for a literal or NULL. */
+    Object convert(DumpValue value, long valueLine) {
+        if (!value.isLiteral() || isZeroDate(value)) {
+            return null;
+        }
+        Object converted = type().convert(value, dialect);
+        if (converted == null) {
+            throw invalid(value, valueLine);
+        }
+        return converted;
+    }
+
+    private DumpException invalid(DumpValue value, long valueLine) {
+        return new DumpException(
+                valueLine,
+                value.text() == null
+                        ? "the text for the column " + name + " is not in the encoding of the dump; convert the dump to"
+                                + " UTF-8, for example with iconv"
+                        : "the column " + name + " cannot hold " + value.excerpt() + "; correct the value");
+    }
+}

@@ -1,0 +1,241 @@
+package org.flotilladb.server.cli.dump;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.math.BigInteger;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.dump.syntax.DumpReader;
+import org.flotilladb.server.cli.dump.syntax.DumpReader.DumpStatement;
+import org.flotilladb.server.cli.dump.syntax.DumpSource;
+import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.dump.syntax.TokenCursor;
+
+/**
+ * Loads one dump. The load is not one transaction: after an error, the tables keep the rows of the earlier batches. Used
+ * by one thread.
+ */
+public final class DumpLoader {
+    private final DumpSource source;
+    private final DumpSchema schema;
+    private final SchemaWriter writer;
+    private final BiPredicate<String, String> queries;
+    private final PrintStream err;
+    private String timeZone;
+    private String searchPath;
+
+    /**
+     * @param queries runs a query of the dump and prints its result or error. Its arguments are the SQL and the place
+     *     for a message. It returns whether the query succeeded
+     * @param err receives the report and errors
+     */
+    public DumpLoader(
+            DumpSource source,
+            DumpDialect dialect,
+            Connection connection,
+            BiPredicate<String, String> queries,
+            PrintStream err)
+            throws SQLException {
+        this.source = source;
+        this.queries = queries;
+        this.err = err;
+        schema = new DumpSchema(dialect, new TargetDatabase(connection));
+        writer = new SchemaWriter(schema);
+    }
+
+    /** Loads the dump and prints the report. Prints the error and returns false if the load has failed. */
+    public boolean load() throws IOException, SQLException {
+        String state = "Nothing was loaded.";
+        try {
+            survey();
+            state = "The load is incomplete. Drop its tables, or use a new database, before you load the dump again.";
+            writer.beforeRows();
+            if (loadRows()) {
+                writer.afterRows();
+                schema.report.print(source.name(), schema.storedTables(), err);
+                return true;
+            }
+        } catch (DumpException e) {
+            err.println("Error: " + where(e.line()) + e.getMessage());
+        }
+        err.println(state);
+        return false;
+    }
+
+    private String where(long line) {
+        return source.name() + ", line " + line + ": ";
+    }
+
+    /** The first reading. */
+    private void survey() throws IOException {
+        SchemaParser parser = new SchemaParser(schema);
+        try (InputStream in = source.open()) {
+            DumpReader reader = begin(in);
+            DumpStatement statement = next(reader);
+            if (statement == null && isEmpty()) {
+                throw new DumpException(1, "the dump is empty; check the command that created it");
+            }
+            for (; statement != null; statement = next(reader)) {
+                if (statement.hasRows()) {
+                    surveyRows(statement, reader);
+                } else if (!SchemaParser.usesData(statement)) {
+                    parser.read(statement);
+                }
+            }
+        }
+    }
+
+    private boolean isEmpty() throws IOException {
+        try (InputStream in = source.open()) {
+            return in.read() < 0;
+        }
+    }
+
+    private DumpReader begin(InputStream in) throws IOException {
+        searchPath = "";
+        schema.use("");
+        return new DumpReader(in, schema.dialect);
+    }
+
+    /** Returns the next statement, and follows the changes of the current schema. */
+    private DumpStatement next(DumpReader reader) throws IOException {
+        DumpStatement statement = reader.next();
+        while (statement != null && statement.cursor().at("USE")) {
+            schema.use(statement.cursor().peek(1).text());
+            statement = reader.next();
+        }
+        if (!reader.searchPath().equals(searchPath)) {
+            searchPath = reader.searchPath();
+            schema.use(searchPath);
+        }
+        return statement;
+    }
+
+    private void surveyRows(DumpStatement statement, DumpReader reader) throws IOException {
+        InsertTarget target = InsertTarget.of(statement, schema);
+        List<DumpColumn> columns = null;
+        for (List<DumpValue> row = reader.nextRow(); row != null; row = reader.nextRow()) {
+            if (target.isInternal(schema.dialect)) {
+                internalRow(target, row, reader.rowLine());
+                continue;
+            }
+            DumpTable table = schema.table(target.name(), statement.line());
+            if (columns == null || columns.size() != row.size()) {
+                columns = target.columns(table, row.size(), reader.rowLine(), schema.dialect);
+            }
+            for (int i = 0; i < row.size(); i++) {
+                columns.get(i).observe(row.get(i), reader.rowLine());
+            }
+            table.root().hasRows = true;
+            table.root().skipsDuplicates |= target.ignores() || reader.endsWithIgnore();
+        }
+    }
+
+    /** SQLite dumps its counters and its virtual tables as rows. Its other tables are statistics. */
+    private void internalRow(InsertTarget target, List<DumpValue> row, long line) {
+        String kind = target.name().name();
+        if (row.size() < 2 || row.get(0).text() == null || row.get(1).text() == null) {
+            return;
+        }
+        String second = row.get(1).text();
+        if (kind.equalsIgnoreCase("sqlite_sequence") && second.matches("\\d{1,19}")) {
+            ObjectName name = new ObjectName(
+                    target.name().schema(), schema.target.fold(row.get(0).text()));
+            DumpTable table = schema.findTable(name, line);
+            if (table != null) {
+                BigInteger next = new BigInteger(second).add(BigInteger.ONE);
+                table.columns.values().forEach(column -> column.nextValue = next);
+            }
+        } else if (kind.matches("(?i)sqlite_(master|schema)")) {
+            schema.report.leftOut(
+                    line, "the virtual table " + second + "; the tables " + second + "_... have its data");
+        }
+    }
+
+    /** The second reading. Returns false if a query has failed. */
+    private boolean loadRows() throws IOException, SQLException {
+        // The rows of a table may come before their parents. The setting holds only in this process.
+        List<DumpTable> existing = schema.storedTables().stream()
+                .filter(table -> table.existsInTarget() && table.hasRows)
+                .toList();
+        existing.forEach(table -> integrity(table, "FALSE"));
+        try (InputStream in = source.open();
+                RowInserter inserter = new RowInserter(schema, writer)) {
+            DumpReader reader = begin(in);
+            for (DumpStatement statement = next(reader); statement != null; statement = next(reader)) {
+                if (statement.hasRows()) {
+                    useTimeZone(reader.timeZone(), inserter, statement.line());
+                    insertRows(statement, reader, inserter);
+                } else if (SchemaParser.usesData(statement) && !run(statement, inserter)) {
+                    return false;
+                }
+            }
+            inserter.flush();
+        } finally {
+            existing.forEach(table -> integrity(table, "TRUE NOCHECK"));
+        }
+        existing.forEach(table -> integrity(table, "TRUE CHECK"));
+        return true;
+    }
+
+    private void integrity(DumpTable table, String setting) {
+        schema.target.require("ALTER TABLE " + table.name.sql() + " SET REFERENTIAL_INTEGRITY " + setting, table.line);
+    }
+
+    private void useTimeZone(String zone, RowInserter inserter, long line) {
+        if (!zone.equals(timeZone)) {
+            inserter.flush();
+            timeZone = zone;
+            boolean local = zone.matches("(?i)SYSTEM|LOCAL|DEFAULT");
+            schema.target.require("SET TIME ZONE " + (local ? "LOCAL" : ColumnType.toSql(zone)), line);
+        }
+    }
+
+    private void insertRows(DumpStatement statement, DumpReader reader, RowInserter inserter) throws IOException {
+        InsertTarget target = InsertTarget.of(statement, schema);
+        DumpTable table = schema.tables.get(target.name());
+        if (table == null || table.statementNumber > statement.number()) {
+            // The table belongs to SQLite itself, or the dump drops it later.
+            return;
+        }
+        List<DumpColumn> columns = null;
+        for (List<DumpValue> row = reader.nextRow(); row != null; row = reader.nextRow()) {
+            if (columns == null || columns.size() != row.size()) {
+                columns = target.columns(table, row.size(), reader.rowLine(), schema.dialect);
+            }
+            inserter.add(table.root(), target.replaces(), columns, row, reader.rowLine());
+        }
+    }
+
+    /** Runs a statement that a person has added to the dump. Returns false if it is a query and has failed. */
+    private boolean run(DumpStatement statement, RowInserter inserter) {
+        long line = statement.line();
+        inserter.flush();
+        TokenCursor in = statement.cursor();
+        DumpTable filled = in.at("INSERT")
+                ? schema.table(InsertTarget.of(statement, schema).name(), line)
+                : null;
+        if (filled != null) {
+            inserter.advance(filled);
+        }
+        String sql = ExpressionTranslator.translate(statement.tokens(), schema, schema.currentSchema(), null);
+        if (in.at("TRUNCATE") && !in.at("TRUNCATE", "TABLE")) {
+            sql = "TRUNCATE TABLE" + sql.substring("TRUNCATE".length());
+        }
+        writer.createViews(line);
+        schema.target.require("SET SCHEMA " + ObjectName.quote(schema.currentSchema()), line);
+        if (in.at("SELECT") || in.at("WITH") || in.at("VALUES")) {
+            return queries.test(sql, where(line));
+        }
+        long count = schema.target.require(sql, line);
+        if (filled != null) {
+            filled.loadedRowCount += count;
+        }
+        return true;
+    }
+}

@@ -1,0 +1,289 @@
+package org.flotilladb.server.cli.dump;
+
+import static org.flotilladb.server.cli.dump.syntax.DumpDialect.MYSQL;
+import static org.flotilladb.server.cli.dump.syntax.DumpDialect.POSTGRESQL;
+import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.dump.syntax.DumpToken;
+import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.dump.syntax.TokenCursor;
+
+/**
+ * Translates expressions and queries token by token. The target database rejects what remains foreign to it. Throws
+ * {@link DumpException} for a construct that H2 might accept with another meaning. Used by one thread.
+ */
+final class ExpressionTranslator {
+    private static final int MAX_DEPTH = 100;
+    /** SQLite's current time. A cast would convert a timestamp with a zone to the zone of the session. */
+    private static final String NOW_IN_UTC = "FORMATDATETIME(CURRENT_TIMESTAMP, 'yyyy-MM-dd HH:mm:ss', 'en', 'UTC')";
+
+    private static final Set<String> DATE_FIELDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND");
+    /** Keywords of H2 that are names in the dialects. */
+    private static final Set<String> H2_KEYWORDS = Set.of(
+            "KEY", "VALUE", "YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "MINUS", "QUALIFY", "ROWNUM", "TOP");
+
+    private static final Set<String> SYMBOLS = Set.of(
+            ",", ".", "+", "-", "*", "/", "%", "=", "<", ">", "<=", ">=", "<>", "!=", "||", "[", "]", "~", "~*", "!~",
+            "!~*");
+    private static final Map<String, String> OPERATORS = Map.of(
+            "~~", "LIKE",
+            "!~~", "NOT LIKE",
+            "~~*", "ILIKE",
+            "!~~*", "NOT ILIKE",
+            "==", "=",
+            "<=>", "IS NOT DISTINCT FROM");
+
+    private final DumpSchema schema;
+    private final DumpDialect dialect;
+    private final String scope;
+    private final String valueColumn;
+    private int depth;
+
+    private ExpressionTranslator(DumpSchema schema, String scope, String valueColumn) {
+        this.schema = schema;
+        this.scope = scope;
+        this.valueColumn = valueColumn;
+        dialect = schema.dialect;
+    }
+
+    /**
+     * @param scope the schema of sequences whose names have none
+     * @param valueColumn the column that replaces the word VALUE, or null
+     */
+    static String translate(List<DumpToken> tokens, DumpSchema schema, String scope, String valueColumn) {
+        return new ExpressionTranslator(schema, scope, valueColumn).all(new TokenCursor(tokens, 0));
+    }
+
+    private String all(TokenCursor in) {
+        if (++depth > MAX_DEPTH) {
+            throw new DumpException(in.line(), "an expression has more than " + MAX_DEPTH + " levels");
+        }
+        StringBuilder sql = new StringBuilder();
+        while (!in.atEnd()) {
+            boolean tight = sql.isEmpty()
+                    || in.at(".")
+                    || in.at(",")
+                    || in.at("::")
+                    || in.peek(-1).is(".");
+            sql.append(tight ? "" : " ").append(next(in));
+        }
+        depth--;
+        return sql.toString();
+    }
+
+    private String next(TokenCursor in) {
+        if (in.at("(")
+                && in.peek(1).isString()
+                && in.peek(1).text().equals("now")
+                && in.peek(5).is("::")) {
+            // PostgreSQL before version 10 stores CURRENT_DATE as ('now'::text)::date.
+            in.skip();
+            return "CURRENT_TIMESTAMP";
+        }
+        if (in.at("(")) {
+            return "(" + all(in.group()) + ")";
+        }
+        if (in.accept("::")) {
+            return "::" + castType(in).sql();
+        }
+        DumpToken token = in.next();
+        return switch (token.kind()) {
+            case LITERAL -> literal(token, in);
+            case WORD, NAME -> name(token, in);
+            default -> symbol(token, in);
+        };
+    }
+
+    private ColumnType castType(TokenCursor in) {
+        long line = in.line();
+        SourceType type = schema.types.read(in);
+        if (!type.known()) {
+            throw new DumpException(line, "Flotilla has no type " + type.name());
+        }
+        return type.candidates().get(0);
+    }
+
+    private String literal(DumpToken token, TokenCursor in) {
+        DumpValue value = token.value();
+        if (value.kind() == DumpValue.Kind.NUMBER) {
+            boolean isDouble = dialect == SQLITE && value.text().contains(".");
+            return isDouble ? "CAST(" + value.text() + " AS DOUBLE PRECISION)" : value.text();
+        }
+        if (value.text() == null) {
+            return ColumnType.toSql(value.bytes());
+        }
+        if (value.text().equals("utc") && in.peek(-2).is("ZONE")) {
+            in.accept("::", "text");
+            return "'UTC'";
+        }
+        if (!in.accept("::")) {
+            // SQLite accepts a string as an alias.
+            boolean alias = dialect != POSTGRESQL && in.peek(-2).is("AS");
+            return alias ? ObjectName.quote(schema.name(token)) : ColumnType.toSql(value.text());
+        }
+        ColumnType type = schema.types.read(in).candidates().get(0);
+        String sql = type.literal(value, dialect);
+        if (sql == null && type.equals(ColumnType.INTERVAL) && value.text().matches("-?\\d+ (mon|year)s?")) {
+            return "INTERVAL '" + value.text().replaceFirst(" .*", "")
+                    + (value.text().contains("mon") ? "' MONTH" : "' YEAR");
+        }
+        if (sql == null) {
+            throw new DumpException(token.line(), value.excerpt() + " is no value of " + type.sql());
+        }
+        return sql;
+    }
+
+    private String symbol(DumpToken token, TokenCursor in) {
+        // H2 takes the digits of a quotient from its operands. MySQL also keeps the fraction when it divides integers.
+        if (token.is("/") && dialect == MYSQL) {
+            return "* 1.0000 /";
+        }
+        if (token.is("/") && dialect == POSTGRESQL && in.peek().text().matches("\\d+\\.\\d*")) {
+            return "* 1.0000000000000000 /";
+        }
+        if (token.isIn(SYMBOLS) && !(dialect == MYSQL && token.is("||"))) {
+            return token.text();
+        }
+        String operator = OPERATORS.get(token.text());
+        if (operator == null) {
+            throw new DumpException(token.line(), "Flotilla has no operator " + token.text());
+        }
+        return operator;
+    }
+
+    private String name(DumpToken token, TokenCursor in) {
+        boolean qualified = in.peek(-2).is(".");
+        if (in.at(".") && !qualified) {
+            if (dialect == POSTGRESQL
+                    && (token.text().equals("pg_catalog") || in.peek(2).is("("))) {
+                // Functions of extensions have the schema of their extension.
+                in.next();
+                DumpToken function = in.name();
+                return in.at("(") ? function(function, in) : name(function, in);
+            }
+            // A table may have the name of its database.
+            boolean isSchema = schema.isMainSchema(schema.spelling(token))
+                    && (in.peek(2).is(".") || isRelation(schema.name(in.peek(1))));
+            return ObjectName.quote(isSchema ? schema.target.defaultSchema() : schema.name(token));
+        }
+        if (valueColumn != null && token.is("VALUE")) {
+            return ObjectName.quote(valueColumn);
+        }
+        if (token.kind() == DumpToken.Kind.NAME || qualified) {
+            return ObjectName.quote(schema.name(token));
+        }
+        if (in.at("(")) {
+            return function(token, in);
+        }
+        if (token.is("INTERVAL") && in.peek().kind() == DumpToken.Kind.LITERAL) {
+            return interval(in);
+        }
+        if (dialect == SQLITE && token.is("CURRENT_TIMESTAMP")) {
+            return "CAST(" + NOW_IN_UTC + " AS TIMESTAMP(0))";
+        }
+        if (dialect == SQLITE && token.is("LIKE")) {
+            return "ILIKE";
+        }
+        if (dialect == POSTGRESQL && token.is("ONLY") && in.peek().isName()) {
+            return "";
+        }
+        boolean isName = token.isIn(H2_KEYWORDS) || (dialect != POSTGRESQL && token.is("USER"));
+        return isName ? ObjectName.quote(schema.name(token)) : token.text();
+    }
+
+    private boolean isRelation(String name) {
+        ObjectName full = new ObjectName(schema.target.defaultSchema(), name);
+        return schema.tables.containsKey(full) || schema.views.containsKey(full) || schema.existing.containsKey(full);
+    }
+
+    private String interval(TokenCursor in) {
+        DumpToken amount = in.next();
+        if (in.peek().isIn(DATE_FIELDS)) {
+            return "INTERVAL " + ColumnType.toSql(amount.text()) + " "
+                    + in.next().keyword();
+        }
+        String sql = ColumnType.INTERVAL.literal(amount.value(), dialect);
+        if (sql == null) {
+            throw new DumpException(
+                    amount.line(), "the interval " + amount.value().excerpt() + " has no translation");
+        }
+        return sql;
+    }
+
+    private String function(DumpToken token, TokenCursor in) {
+        String name = token.text().toUpperCase(Locale.ROOT);
+        TokenCursor group = in.group();
+        switch (name) {
+            case "NEXTVAL" -> {
+                List<DumpToken> path = schema.sequencePath(group);
+                ObjectName sequence = schema.objectName(path);
+                return "NEXT VALUE FOR " + (path.size() == 1 ? new ObjectName(scope, sequence.name()) : sequence).sql();
+            }
+            case "CAST" -> {
+                String operand = all(new TokenCursor(group.until(Set.of("AS")), group.line()));
+                group.expect("AS");
+                ColumnType type = castType(group);
+                // SQLite truncates, and H2 rounds.
+                boolean truncates = dialect == SQLITE && type.equals(ColumnType.BIGINT);
+                return "CAST(" + (truncates ? "TRUNC(CAST(" + operand + " AS DECFLOAT))" : operand) + " AS "
+                        + type.sql() + ")";
+            }
+            case "EXTRACT" -> {
+                return "EXTRACT(" + group.name().text().replaceAll("\\W", "") + " " + all(group) + ")";
+            }
+            default -> {
+                List<String> arguments = new ArrayList<>();
+                group.items().forEach(item -> arguments.add(all(item)));
+                String known = knownFunction(name, arguments, in);
+                String written = token.kind() == DumpToken.Kind.WORD ? token.text() : ObjectName.quote(name);
+                return known != null ? known : written + "(" + String.join(", ", arguments) + ")";
+            }
+        }
+    }
+
+    /** Returns null for a function that H2 has under the same name, or does not have at all. */
+    private String knownFunction(String name, List<String> arguments, TokenCursor after) {
+        String first = arguments.isEmpty() ? "" : arguments.get(0);
+        return switch (name + "/" + arguments.size()) {
+            case "NOW/0",
+                    "CURRENT_TIMESTAMP/0",
+                    "TRANSACTION_TIMESTAMP/0",
+                    "STATEMENT_TIMESTAMP/0",
+                    "CLOCK_TIMESTAMP/0" -> "CURRENT_TIMESTAMP";
+            case "CURDATE/0" -> "CURRENT_DATE";
+            case "GEN_RANDOM_UUID/0", "UUID_GENERATE_V4/0", "UUID/0" -> "RANDOM_UUID()";
+            case "TIMEZONE/2" -> "(" + arguments.get(1) + " AT TIME ZONE " + first.replace("'utc'", "'UTC'") + ")";
+            case "JSON_VALID/1" -> "(" + first + " IS NULL OR " + first + " IS JSON)";
+            case "IF/3", "IIF/3" ->
+                "CASE WHEN " + first + " THEN " + arguments.get(1) + " ELSE " + arguments.get(2) + " END";
+            case "MD5/1" -> "LOWER(RAWTOHEX(HASH('MD5', " + first + ")))";
+            case "LENGTH/1" -> dialect == MYSQL ? "OCTET_LENGTH(" + first + ")" : null;
+            case "BTRIM/1" -> "TRIM(" + first + ")";
+            case "GENERATE_SERIES/2" -> {
+                after.accept("AS");
+                String alias = ObjectName.quote(schema.name(after.name()));
+                yield "SYSTEM_RANGE(" + first + ", " + arguments.get(1) + ") " + alias
+                        + (after.at("(") ? "" : "(" + alias + ")");
+            }
+            case "DATETIME/1", "DATE/1" -> {
+                boolean now = first.equalsIgnoreCase("'now'");
+                String value = now ? NOW_IN_UTC : first;
+                yield "CAST(" + value + " AS " + (name.equals("DATE") ? "DATE" : "TIMESTAMP(0)") + ")";
+            }
+            case "DATETIME/2" ->
+                String.join(",", arguments).equalsIgnoreCase("'now','localtime'") ? "LOCALTIMESTAMP(0)" : null;
+            case "UNIXEPOCH/0", "UNIX_TIMESTAMP/0" -> "FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP))";
+            // CONCAT of MySQL returns NULL if an argument is NULL.
+            default ->
+                dialect == MYSQL && name.equals("CONCAT") ? "('' || (" + String.join(") || (", arguments) + "))" : null;
+        };
+    }
+}

@@ -1,0 +1,433 @@
+package org.flotilladb.server.cli.dump;
+
+import static org.flotilladb.server.cli.dump.ObjectName.quote;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.flotilladb.server.cli.dump.DumpSchema.DumpView;
+import org.flotilladb.server.cli.dump.DumpTable.ForeignKey;
+import org.flotilladb.server.cli.dump.DumpTable.KeyKind;
+import org.flotilladb.server.cli.dump.DumpTable.TableCheck;
+import org.flotilladb.server.cli.dump.DumpTable.TableKey;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
+import org.flotilladb.server.cli.dump.syntax.DumpToken;
+import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.dump.syntax.LiteralParser;
+
+/** Creates the objects of a {@link DumpSchema} in the target database, and lists those it rejects. Used by one thread. */
+final class SchemaWriter {
+    /** The SQLStates for the name of an index and of a constraint that is in use. */
+    private static final Set<String> NAME_IN_USE = Set.of("42S11", "90045");
+
+    private static final String NO_UNIQUE_CONSTRAINT = "90057";
+    private static final String PARENT_MISSING = "23506";
+    private static final int MAX_VIEW_DEPTH = 100;
+
+    private final DumpSchema schema;
+    private final TargetDatabase target;
+    private final LoadReport report;
+    private final Set<ObjectName> attemptedViews = new HashSet<>();
+
+    SchemaWriter(DumpSchema schema) {
+        this.schema = schema;
+        target = schema.target;
+        report = schema.report;
+    }
+
+    /** Creates what the rows need. */
+    void beforeRows() {
+        dropObjects();
+        Map<String, Long> schemas = new HashMap<>(schema.schemaLines);
+        schema.tables.forEach((name, table) -> schemas.putIfAbsent(name.schema(), table.line));
+        schema.views.forEach((name, view) -> schemas.putIfAbsent(name.schema(), view.line()));
+        schema.sequences.forEach((name, sequence) -> schemas.putIfAbsent(name.schema(), sequence.line));
+        schemas.remove(target.defaultSchema());
+        schemas.forEach((name, line) -> target.require("CREATE SCHEMA IF NOT EXISTS " + quote(name), line));
+        schema.sequences.forEach((name, sequence) -> {
+            if (sequence.column == null && sequence.options != null) {
+                target.require("CREATE SEQUENCE " + name.sql() + sequence.options, sequence.line);
+            }
+        });
+        for (DumpTable table : schema.storedTables()) {
+            if (!table.existsInTarget()) {
+                createTable(table);
+            }
+            table.keys.forEach(key -> createKey(table, key));
+            if (table.hasRows && !table.existsInTarget()) {
+                indexForeignKeys(table);
+            }
+        }
+    }
+
+    /** H2 needs an index for each foreign key. To build it after the rows, it would read the table again. */
+    private void indexForeignKeys(DumpTable table) {
+        Set<List<String>> indexed = new HashSet<>();
+        for (TableKey key : table.keys) {
+            for (int count = 1; count <= key.columns().size(); count++) {
+                indexed.add(key.columns().subList(0, count));
+            }
+        }
+        for (ForeignKey key : table.foreignKeys) {
+            if (indexed.add(key.columns())) {
+                // The foreign key fails for the same reason as its index, and is then listed.
+                target.attempt("CREATE INDEX ON " + table.name.sql() + " " + list(key.columns()), key.line());
+            }
+        }
+    }
+
+    /** Drops without CASCADE, so that the dump removes no view or foreign key that it does not restore. */
+    private void dropObjects() {
+        List<ObjectName> views = dropped("VIEW");
+        while (!views.isEmpty()) {
+            // A view can be dropped after the views that use it.
+            if (!views.removeIf(view -> target.attempt(drop("VIEW", List.of(view)), line(view)) == null)) {
+                target.require(drop("VIEW", List.of(views.get(0))), line(views.remove(0)));
+            }
+        }
+        List<ObjectName> tables = dropped("TABLE");
+        if (!tables.isEmpty()) {
+            target.require(drop("TABLE", tables), line(tables.get(0)));
+        }
+        dropped("SEQUENCE").forEach(name -> target.require("DROP SEQUENCE " + name.sql(), line(name)));
+    }
+
+    private List<ObjectName> dropped(String kind) {
+        return schema.dropLines.keySet().stream()
+                .filter(name -> kind.equals(schema.existing.get(name)))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    private long line(ObjectName dropped) {
+        return schema.dropLines.get(dropped);
+    }
+
+    private static String drop(String kind, List<ObjectName> names) {
+        return names.stream().map(ObjectName::sql).collect(Collectors.joining(", ", "DROP " + kind + " ", " RESTRICT"));
+    }
+
+    private void createTable(DumpTable table) {
+        TableKey key = table.primaryKey();
+        if (key != null && key.columns().stream().map(table.columns::get).anyMatch(SchemaWriter::storesNull)) {
+            report.changed(
+                    key.line(), "the primary key of " + table.name + " is a unique key, because it contains NULL");
+            table.keys.set(
+                    table.keys.indexOf(key),
+                    new TableKey(KeyKind.UNIQUE, key.name(), key.columns(), key.orderedSql(), true, key.line()));
+        }
+        String start = table.columns.values().stream()
+                .map(column -> column(table, column))
+                .collect(Collectors.joining(", ", "CREATE TABLE " + table.name.sql() + " (", ""));
+        TableKey primary = table.primaryKey();
+        SQLException rejection = primary == null
+                ? target.attempt(start + ")", table.line)
+                : named(
+                        table,
+                        primary.name(),
+                        table.line,
+                        name -> start + ", " + constraint(name) + "PRIMARY KEY " + list(primary.columns()) + ")");
+        if (rejection != null) {
+            throw TargetDatabase.failure(rejection, table.line);
+        }
+        if (table.comment != null) {
+            target.require(
+                    "COMMENT ON TABLE " + table.name.sql() + " IS " + ColumnType.toSql(table.comment), table.line);
+        }
+    }
+
+    private static boolean storesNull(DumpColumn column) {
+        return (column.hasNull && column.identity == null) || column.zeroDateCount > 0;
+    }
+
+    private String column(DumpTable table, DumpColumn column) {
+        String what = table.name + "." + column.name;
+        reportType(column, what);
+        StringBuilder sql =
+                new StringBuilder(quote(column.name) + " " + column.type().sql());
+        boolean notNull = column.notNull && column.zeroDateCount == 0;
+        if (column.identity != null && column.type().family() != ColumnType.Family.INTEGER) {
+            report.leftOut(column.line, "the automatic numbers of " + what);
+            column.identity = null;
+        }
+        if (column.identity != null) {
+            sql.append(" GENERATED ").append(column.identity).append(" AS IDENTITY");
+            sql.append(column.identityOptions.isEmpty() ? "" : " (" + column.identityOptions + ")");
+            sql.append(schema.dialect == DumpDialect.POSTGRESQL ? "" : " DEFAULT ON NULL");
+        } else if (column.generated != null) {
+            String expression = generation(table, column, what);
+            column.computed = expression != null;
+            notNull &= column.computed;
+            sql.append(column.computed ? " GENERATED ALWAYS AS (" + expression + ")" : "");
+        } else if (column.defaultValue != null) {
+            DumpValue value = LiteralParser.parse(column.defaultValue, schema.dialect);
+            if (column.isZeroDate(value)) {
+                report.changed(column.line, "the default of " + what + " is NULL instead of the zero date");
+                notNull = false;
+            } else if (value.kind() != DumpValue.Kind.NULL) {
+                String literal = value.isLiteral() ? column.type().literal(value, schema.dialect) : null;
+                String expression = literal != null
+                        ? literal
+                        : expression(table, column, column.defaultValue, "the default of " + what);
+                sql.append(expression == null ? "" : " DEFAULT (" + expression + ")");
+            }
+        }
+        if (column.onUpdate != null) {
+            String expression = expression(table, column, column.onUpdate, "ON UPDATE of " + what);
+            sql.append(expression == null ? "" : " ON UPDATE " + expression);
+        }
+        sql.append(column.comment == null ? "" : " COMMENT " + ColumnType.toSql(column.comment));
+        return sql.append(notNull ? " NOT NULL" : "").toString();
+    }
+
+    private String generation(DumpTable table, DumpColumn column, String name) {
+        String what = "the expression of " + name + ", which keeps only the values in the dump";
+        for (DumpToken token : column.generated) {
+            DumpColumn used = token.isName() ? table.columns.get(schema.name(token)) : null;
+            if (used != null
+                    && used.type().family() != used.source.candidates().get(0).family()
+                    && !used.isUntyped()) {
+                report.leftOut(column.line, what + ": " + used.name + " has values of another type");
+                return null;
+            }
+        }
+        return expression(table, column, column.generated, what);
+    }
+
+    private void reportType(DumpColumn column, String what) {
+        String type = what + " has the type " + column.type().sql();
+        if (column.isUntyped()) {
+            report.changed(column.line, type + ", chosen by its values");
+        } else if (column.misfit != null) {
+            report.changed(column.line, type + " because of the value " + column.misfit);
+        } else if (!column.source.known() || column.source.name().matches(".*(geom|point|polygon|linestring).*")) {
+            report.changed(column.line, type + " instead of " + column.source.name());
+        }
+        if (column.type().family() != ColumnType.Family.DATE) {
+            // A column that has become text keeps these values.
+            column.zeroDateCount = 0;
+        } else if (column.infinityCount > 0) {
+            report.changed(
+                    column.line,
+                    what + " has the year 999999999 or -999999999 instead of infinity in "
+                            + LoadReport.count(column.infinityCount, "row"));
+        }
+    }
+
+    /** Returns an expression of a column as SQL. Returns null and lists it if the database rejects it. */
+    private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what) {
+        String sql = translate(tokens, table.name.schema(), null, column.line, what);
+        if (sql == null) {
+            return null;
+        }
+        String row = table.columns.values().stream()
+                .map(each -> "CAST(NULL AS " + each.type().sql() + ") " + quote(each.name))
+                .collect(Collectors.joining(", "));
+        // A query without rows takes no value from a sequence.
+        String trial = "SELECT CAST((" + sql + ") AS " + column.type().sql() + ") FROM (SELECT " + row + ")"
+                + (sql.contains("NEXT VALUE FOR") ? " WHERE FALSE" : "");
+        return succeeded(target.attempt(trial, column.line), column.line, what) ? sql : null;
+    }
+
+    private String translate(List<DumpToken> tokens, String scope, String valueColumn, long line, String what) {
+        try {
+            return ExpressionTranslator.translate(tokens, schema, scope, valueColumn);
+        } catch (DumpException e) {
+            report.leftOut(line, what + ": " + e.getMessage());
+            return null;
+        }
+    }
+
+    private boolean succeeded(SQLException rejection, long line, String what) {
+        if (rejection != null) {
+            report.leftOut(line, what, rejection);
+        }
+        return rejection == null;
+    }
+
+    private void createKey(DumpTable table, TableKey key) {
+        if (key.kind() == KeyKind.PRIMARY && !table.existsInTarget()) {
+            return;
+        }
+        String unique = key.nullsDistinct() ? "UNIQUE " : "UNIQUE NULLS NOT DISTINCT ";
+        String add = "ALTER TABLE " + table.name.sql() + " ADD ";
+        SQLException rejection = named(table, key.name(), key.line(), name -> switch (key.kind()) {
+            case PRIMARY -> add + constraint(name) + "PRIMARY KEY " + list(key.columns());
+            case UNIQUE -> add + constraint(name) + unique + list(key.columns());
+            case UNIQUE_INDEX, INDEX ->
+                "CREATE " + (key.kind() == KeyKind.INDEX ? "" : unique) + "INDEX "
+                        + (name == null ? "" : new ObjectName(table.name.schema(), name).sql()) + " ON "
+                        + table.name.sql() + " (" + key.orderedSql() + ")";
+        });
+        succeeded(rejection, key.line(), describe(key.kind() == KeyKind.INDEX ? "index" : "key", key.name(), table));
+    }
+
+    /** Runs a statement that names an index or constraint. The dialects need such names to be unique only in a table. */
+    private SQLException named(DumpTable table, String name, long line, UnaryOperator<String> statement) {
+        SQLException rejection = target.attempt(statement.apply(name), line);
+        if (name == null || !isNameInUse(rejection) || table.existsInTarget()) {
+            return rejection;
+        }
+        String longer = table.name.name() + "_" + name;
+        rejection = target.attempt(statement.apply(longer), line);
+        if (rejection == null) {
+            report.changed(line, name + " of " + table.name + " is named " + longer + ", because the name is in use");
+        }
+        return isNameInUse(rejection) ? target.attempt(statement.apply(null), line) : rejection;
+    }
+
+    private static boolean isNameInUse(SQLException rejection) {
+        return rejection != null && NAME_IN_USE.contains(rejection.getSQLState());
+    }
+
+    private static String constraint(String name) {
+        return name == null ? "" : "CONSTRAINT " + quote(name) + " ";
+    }
+
+    private static String list(List<String> columns) {
+        return columns.stream().map(ObjectName::quote).collect(Collectors.joining(", ", "(", ")"));
+    }
+
+    private static String describe(String kind, String name, DumpTable table) {
+        return (name == null ? "a " + kind : "the " + kind + " " + name) + " of " + table.name;
+    }
+
+    /** Creates what needs the rows, or would depend on their order. */
+    void afterRows() {
+        schema.sequences.forEach((name, sequence) -> {
+            if (sequence.column == null && sequence.nextValue != null) {
+                String sql = "ALTER SEQUENCE " + name.sql() + " RESTART WITH " + sequence.nextValue;
+                succeeded(target.attempt(sql, sequence.line), sequence.line, "the position of the sequence " + name);
+            }
+        });
+        for (DumpTable table : schema.storedTables()) {
+            advanceIdentities(table);
+            table.checks.forEach(check -> createCheck(table, check));
+            table.foreignKeys.forEach(key -> createForeignKey(table, key));
+            for (DumpColumn column : table.columns.values()) {
+                if (column.zeroDateCount > 0) {
+                    report.changed(
+                            column.line,
+                            table.name + "." + column.name + " has NULL instead of the zero date in "
+                                    + LoadReport.count(column.zeroDateCount, "row"));
+                }
+            }
+        }
+        for (DumpTable partition : schema.tables.values()) {
+            if (partition.partitionOf != null && !(partition.foreignKeys.isEmpty() && partition.keys.isEmpty())) {
+                report.leftOut(partition.line, "the keys and indexes of single partitions of " + partition.root().name);
+            }
+        }
+        createViews(Long.MAX_VALUE);
+    }
+
+    /** Moves the identity columns of a table past their rows, and to the position that the dump names. */
+    void advanceIdentities(DumpTable table) {
+        for (DumpColumn column : table.columns.values()) {
+            if (column.identity == null) {
+                continue;
+            }
+            BigInteger next = column.nextValue;
+            if (!column.identityOptions.matches(".*(INCREMENT BY -|CYCLE).*")) {
+                String max = target.query("SELECT MAX(" + quote(column.name) + ") FROM " + table.name.sql(), table.line)
+                        .get(0)[0];
+                BigInteger afterRows = max == null
+                        ? BigInteger.ZERO
+                        : new BigDecimal(max).toBigInteger().add(BigInteger.ONE);
+                if (afterRows.signum() > 0 && (next == null || next.compareTo(afterRows) < 0)) {
+                    next = afterRows;
+                }
+            }
+            if (next != null) {
+                String sql = "ALTER TABLE " + table.name.sql() + " ALTER COLUMN " + quote(column.name)
+                        + " RESTART WITH " + next;
+                succeeded(
+                        target.attempt(sql, column.line),
+                        column.line,
+                        "the next number of " + table.name + "." + column.name);
+            }
+        }
+    }
+
+    private void createCheck(DumpTable table, TableCheck check) {
+        String what = describe("check", check.name(), table);
+        String condition = translate(check.condition(), table.name.schema(), check.valueColumn(), check.line(), what);
+        if (condition != null) {
+            String add = "ALTER TABLE " + table.name.sql() + " ADD ";
+            String own = check.valueColumn() == null ? check.name() : null;
+            succeeded(
+                    named(table, own, check.line(), name -> add + constraint(name) + "CHECK (" + condition + ")"),
+                    check.line(),
+                    what);
+        }
+    }
+
+    private void createForeignKey(DumpTable table, ForeignKey key) {
+        UnaryOperator<String> statement = name -> "ALTER TABLE " + table.name.sql() + " ADD " + constraint(name)
+                + "FOREIGN KEY " + list(key.columns()) + " REFERENCES "
+                + key.parent().sql()
+                + (key.parentColumns().isEmpty() ? "" : " " + list(key.parentColumns())) + key.actions();
+        SQLException rejection = named(table, key.name(), key.line(), statement);
+        if (rejection != null && NO_UNIQUE_CONSTRAINT.equals(rejection.getSQLState()) && hasUniqueIndex(key)) {
+            // The dialects accept a unique index where H2 needs a constraint.
+            target.require(
+                    "ALTER TABLE " + key.parent().sql() + " ADD UNIQUE " + list(key.parentColumns()), key.line());
+            rejection = named(table, key.name(), key.line(), statement);
+        }
+        String what = describe("foreign key", key.name(), table);
+        if (rejection != null && PARENT_MISSING.equals(rejection.getSQLState())) {
+            report.leftOut(key.line(), what + ": some of its rows have no parent in " + key.parent());
+        } else {
+            succeeded(rejection, key.line(), what);
+        }
+    }
+
+    private boolean hasUniqueIndex(ForeignKey key) {
+        DumpTable parent = schema.tables.get(key.parent());
+        return parent != null
+                && parent.keys.stream()
+                        .anyMatch(index -> index.kind() == KeyKind.UNIQUE_INDEX
+                                && Set.copyOf(index.columns()).equals(Set.copyOf(key.parentColumns())));
+    }
+
+    /** Creates the views that the dump defines up to a line. */
+    void createViews(long lastLine) {
+        for (DumpView view : schema.views.values()) {
+            if (view.line() <= lastLine) {
+                createView(view, 0);
+            }
+        }
+    }
+
+    private void createView(DumpView view, int depth) {
+        if (depth > MAX_VIEW_DEPTH || !attemptedViews.add(view.name())) {
+            return;
+        }
+        // MySQL and SQLite may dump a view before a view that it uses.
+        for (DumpToken token : view.query()) {
+            DumpView used = token.isName() ? schema.views.get(new ObjectName(view.scope(), schema.name(token))) : null;
+            if (used != null && schema.dialect != DumpDialect.POSTGRESQL) {
+                createView(used, depth + 1);
+            }
+        }
+        String what = "the view " + view.name();
+        String query = translate(view.query(), view.scope(), null, view.line(), what);
+        if (query != null) {
+            String columns = view.columns().isEmpty() ? "" : " " + list(view.columns());
+            target.require("SET SCHEMA " + quote(view.scope()), view.line());
+            succeeded(
+                    target.attempt("CREATE VIEW " + view.name().sql() + columns + " AS " + query, view.line()),
+                    view.line(),
+                    what);
+            target.require("SET SCHEMA " + quote(target.defaultSchema()), view.line());
+        }
+    }
+}

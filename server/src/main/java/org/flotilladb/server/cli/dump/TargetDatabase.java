@@ -1,0 +1,151 @@
+package org.flotilladb.server.cli.dump;
+
+import java.math.BigInteger;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
+
+/** The database that receives a dump: its rules for names, its existing objects, and its errors. Used by one thread. */
+final class TargetDatabase {
+    private static final Pattern PLAIN_NAME = Pattern.compile("[\\p{L}_][\\p{L}\\p{N}_$]*");
+    /** The classes of SQLStates that reject a definition itself. Other errors, such as a timeout, end the load. */
+    private static final Pattern REJECTION = Pattern.compile("(0A|2[123]|42|90|HYC).*");
+    /** The errors among them that mean missing rights, a closed or read-only database, or a lack of memory. */
+    private static final Pattern FAILURE = Pattern.compile("900(28|31|40|67|96|97|98)|901(08|21)");
+
+    private final Connection connection;
+    private final boolean upperCase;
+    private final boolean lowerCase;
+    private final String defaultSchema;
+
+    TargetDatabase(Connection connection) throws SQLException {
+        this.connection = connection;
+        DatabaseMetaData metaData = connection.getMetaData();
+        upperCase = metaData.storesUpperCaseIdentifiers();
+        lowerCase = metaData.storesLowerCaseIdentifiers();
+        defaultSchema = connection.getSchema();
+        connection.setAutoCommit(true);
+    }
+
+    Connection connection() {
+        return connection;
+    }
+
+    String defaultSchema() {
+        return defaultSchema;
+    }
+
+    /** Returns the spelling that a query finds without quotes. A name that always needs quotes stays as it is. */
+    String fold(String name) {
+        if (!(upperCase || lowerCase) || !PLAIN_NAME.matcher(name).matches()) {
+            return name;
+        }
+        return upperCase ? name.toUpperCase(Locale.ROOT) : name.toLowerCase(Locale.ROOT);
+    }
+
+    /** Runs a statement that the load needs, and returns its update count. */
+    long require(String sql, long line) {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            return statement.getLargeUpdateCount();
+        } catch (SQLException e) {
+            throw failure(e, line);
+        }
+    }
+
+    /** Runs a statement that the load can do without. Returns the error that rejected it, or null. */
+    SQLException attempt(String sql, long line) {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            return null;
+        } catch (SQLException e) {
+            String state = String.valueOf(e.getSQLState());
+            if (!REJECTION.matcher(state).matches() || FAILURE.matcher(state).matches()) {
+                throw failure(e, line);
+            }
+            return e;
+        }
+    }
+
+    static DumpException failure(SQLException e, long line) {
+        return new DumpException(line, ErrorFormatter.of(e));
+    }
+
+    List<String[]> query(String sql, long line, String... parameters) {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.length; i++) {
+                statement.setString(i + 1, parameters[i]);
+            }
+            List<String[]> rows = new ArrayList<>();
+            try (ResultSet result = statement.executeQuery()) {
+                while (result.next()) {
+                    String[] row = new String[result.getMetaData().getColumnCount()];
+                    for (int i = 0; i < row.length; i++) {
+                        row[i] = result.getString(i + 1);
+                    }
+                    rows.add(row);
+                }
+            }
+            return rows;
+        } catch (SQLException e) {
+            throw failure(e, line);
+        }
+    }
+
+    /** Returns TABLE, VIEW or SEQUENCE for each object that exists. */
+    Map<ObjectName, String> objects() {
+        Map<ObjectName, String> objects = new HashMap<>();
+        String sql = "SELECT TABLE_SCHEMA, TABLE_NAME, CASE TABLE_TYPE WHEN 'VIEW' THEN 'VIEW' ELSE 'TABLE' END"
+                + " FROM INFORMATION_SCHEMA.TABLES UNION ALL"
+                + " SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, 'SEQUENCE' FROM INFORMATION_SCHEMA.SEQUENCES";
+        query(sql, 1).forEach(row -> objects.put(new ObjectName(row[0], row[1]), row[2]));
+        return objects;
+    }
+
+    /** Describes an existing table, for a dump that has only its rows. */
+    DumpTable describe(ObjectName name, long line, TypeTranslator types, DumpDialect dialect) {
+        DumpTable table = new DumpTable(name, line, 0);
+        try (Statement statement = connection.createStatement();
+                ResultSet none = statement.executeQuery("SELECT * FROM " + name.sql() + " WHERE FALSE")) {
+            ResultSetMetaData columns = none.getMetaData();
+            for (int i = 1; i <= columns.getColumnCount(); i++) {
+                String typeName = columns.getColumnTypeName(i);
+                SourceType type = new SourceType(typeName, List.of(types.existing(typeName)), true, List.of());
+                table.columns.put(
+                        columns.getColumnName(i), new DumpColumn(columns.getColumnName(i), line, type, dialect));
+            }
+            try (ResultSet key = connection.getMetaData().getPrimaryKeys(null, name.schema(), name.name())) {
+                table.hasExistingKey = key.next();
+            }
+        } catch (SQLException e) {
+            throw failure(e, line);
+        }
+        String sql = "SELECT COLUMN_NAME, IS_GENERATED, IDENTITY_GENERATION, IDENTITY_BASE, IDENTITY_INCREMENT"
+                + " FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?";
+        for (String[] row : query(sql, line, name.schema(), name.name())) {
+            DumpColumn column = table.columns.get(row[0]);
+            if (column != null) {
+                column.computed = row[1].equals("ALWAYS");
+                column.generated = column.computed ? List.of() : null;
+                column.identity = row[2];
+                column.nextValue = row[3] == null ? null : new BigInteger(row[3]);
+                column.identityOptions = row[4] == null ? "" : " INCREMENT BY " + row[4];
+            }
+        }
+        return table;
+    }
+}

@@ -1,0 +1,250 @@
+package org.flotilladb.server.cli.dump;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.StringJoiner;
+import java.util.zip.GZIPOutputStream;
+import org.flotilladb.server.cli.CapturedMain;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DumpLoaderTest {
+    private static final String URL = "jdbc:flotilla:mem:dump-loader";
+
+    @TempDir
+    private Path folder;
+
+    private Connection connection;
+
+    @BeforeEach
+    void open() throws SQLException {
+        connection = DriverManager.getConnection(URL);
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        run("DROP ALL OBJECTS");
+        connection.close();
+    }
+
+    @Test
+    void postgresDumpKeepsValuesKeysAndSequences() throws Exception {
+        String dump = """
+                \\restrict abc
+                DROP VIEW public.calm;
+                DROP TABLE shop."order", public."Crew";
+                DROP SEQUENCE public.crew_id_seq;
+                CREATE SCHEMA shop;
+                CREATE TYPE public.sea AS ENUM ('calm', 'rough');
+                CREATE FUNCTION public.f() RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; END;
+                CREATE TABLE public."Crew" (id integer NOT NULL, name text DEFAULT 'x'::text, sea public.sea,
+                    tags text[], photo bytea, data jsonb, seen timestamp with time zone, rest interval, day date);
+                CREATE SEQUENCE public.crew_id_seq AS integer START WITH 1 INCREMENT BY 1 NO MINVALUE CACHE 1;
+                CREATE TABLE shop."order" (id bigint NOT NULL, crew integer);
+                ALTER TABLE shop."order" ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME shop.s);
+                CREATE VIEW public.calm AS SELECT c.id FROM public."Crew" c
+                    WHERE ((c.sea = 'calm'::public.sea) AND (c.name ~~ 'a%'::text));
+                ALTER TABLE ONLY public."Crew" ALTER COLUMN id SET DEFAULT nextval('public.crew_id_seq'::regclass);
+                COPY shop."order" (id, crew) FROM stdin;
+                3\t7
+                \\.
+                COPY public."Crew" (id, name, sea, tags, photo, data, seen, rest, day) FROM stdin;
+                7\ta\\tb\\\\N\tcalm\t{"x,y",NULL}\t\\\\x00ff\t{"a": 1}\t2024-01-01 10:00:00+02\t1 day 02:00:00\t0044-03-15 BC
+                \\.
+                SELECT pg_catalog.setval('public.crew_id_seq', 20, true);
+                SELECT pg_catalog.setval('shop.s', 30, false);
+                ALTER TABLE ONLY public."Crew" ADD CONSTRAINT crew_pkey PRIMARY KEY (id);
+                CREATE UNIQUE INDEX some_names ON public."Crew" USING btree (name) WHERE (id > 1);
+                ALTER TABLE ONLY shop."order" ADD CONSTRAINT fk FOREIGN KEY (crew) REFERENCES public."Crew"(id);
+                """;
+        load("postgresql", dump);
+        assertEquals("""
+                Loaded 2 rows into 2 tables from dump.sql:
+                  1  CREW
+                  1  SHOP.ORDER
+                Left out:
+                  line 7: the function public.f
+                  line 25: the unique index SOME_NAMES of CREW: it is a partial index
+                """, load("postgresql", dump));
+        assertEquals(
+                "7|a\tb\\N|[x,y, null]|00ff|{\"a\":1}|2024-01-01 10:00:00+02|INTERVAL '1 02:00:00' DAY TO SECOND|-0043-03-15",
+                run("SELECT _ROWID_, name, tags, RAWTOHEX(photo), data, seen, rest, \"DAY\" FROM crew"));
+        assertEquals("7", run("SELECT * FROM calm"));
+        assertEquals("1", run("SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES WHERE TABLE_NAME = 'ORDER'"));
+        assertEquals("21|x", run("SELECT id, name FROM FINAL TABLE (INSERT INTO crew DEFAULT VALUES)"));
+        assertEquals("30", run("SELECT id FROM FINAL TABLE (INSERT INTO shop.\"ORDER\" (crew) VALUES (7))"));
+        assertThrows(SQLException.class, () -> run("DELETE FROM crew"));
+    }
+
+    @Test
+    void mysqlDumpLoadsChildrenBeforeParentsAndRawBytes() throws Exception {
+        String dump = """
+                /*M!999999\\- enable the sandbox mode */
+                /*!40103 SET TIME_ZONE='+02:00' */;
+                CREATE TABLE `a` (`id` bigint unsigned NOT NULL AUTO_INCREMENT, `b` int, `raw` blob, `on` bit(1),
+                  `d` date NOT NULL, `at` timestamp NULL, PRIMARY KEY (`id`), KEY `i` (`b`),
+                  CONSTRAINT `fk` FOREIGN KEY (`b`) REFERENCES `b` (`id`)) ENGINE=InnoDB AUTO_INCREMENT=50;
+                INSERT INTO `a` VALUES (0,1,_binary '\\0ÿ\\'','\\0','0000-00-00','2024-01-01 10:00:00');
+                CREATE TABLE `b` (`id` int NOT NULL, `n` bigint unsigned, KEY `i` (`n`));
+                INSERT INTO `b` VALUES (1,18446744073709551615);
+                ALTER TABLE `b` ADD PRIMARY KEY (`id`), MODIFY `id` int NOT NULL AUTO_INCREMENT;
+                DELIMITER ;;
+                /*!50003 CREATE*/ /*!50003 TRIGGER t BEFORE INSERT ON a FOR EACH ROW BEGIN SET @x=1; END */;;
+                DELIMITER ;
+                /*!50001 CREATE VIEW `v` AS select `b`.`id` / 2 = 0.5 AS `half`,concat('a',NULL) AS `c` from `b` */;
+                """;
+        assertEquals("""
+                Loaded 2 rows into 2 tables from dump.sql:
+                  1  A
+                  1  B
+                Changed:
+                  line 4: A.D has NULL instead of the zero date in 1 row
+                  line 7: B.N has the type NUMERIC(20, 0) because of the value 18446744073709551615 in line 8
+                  line 7: I of B is named B_I, because the name is in use
+                Left out:
+                  line 11: the trigger t
+                """, shell(0, dump.getBytes(ISO_8859_1), "--dialect", "mysql"));
+        assertEquals(
+                "0|00ff27|FALSE|null|2024-01-01 10:00:00+02", run("SELECT id, RAWTOHEX(raw), \"ON\", d, at FROM a"));
+        assertEquals("TRUE|null", run("SELECT * FROM v"));
+        assertEquals("50", run("SELECT id FROM FINAL TABLE (INSERT INTO a (b) VALUES (1))"));
+        assertEquals("2", run("SELECT id FROM FINAL TABLE (INSERT INTO b (id) VALUES (NULL))"));
+        assertThrows(SQLException.class, () -> run("DELETE FROM b"));
+    }
+
+    @Test
+    void sqliteColumnsGetTypesThatHoldTheirValues() throws Exception {
+        String report = load("sqlite", """
+                BEGIN TRANSACTION;
+                CREATE TABLE [t] (id INTEGER PRIMARY KEY AUTOINCREMENT, n INT, price DECIMAL(5,2), code,
+                  at DATETIME DEFAULT CURRENT_TIMESTAMP, parent REFERENCES t, twice INT AS (id * 2));
+                INSERT INTO t VALUES(1,1,0.98999999999999999111,'007','2024-01-01 10:00:00',9);
+                INSERT INTO t VALUES(2,'many',1.2339999999999999857,7,NULL,1);
+                DELETE FROM sqlite_sequence;
+                INSERT INTO sqlite_sequence VALUES('t',8);
+                CREATE TRIGGER x AFTER INSERT ON t BEGIN SELECT CASE WHEN 1 THEN 2 END; END;
+                CREATE VIEW outer_view AS SELECT * FROM inner_view;
+                CREATE VIEW inner_view AS SELECT id FROM t WHERE n == 'many';
+                COMMIT;
+                """);
+        assertTrue(report.contains("line 2: T.N has the type VARCHAR because of the value 'many' in line 5"), report);
+        assertTrue(report.contains("line 3: a foreign key of T: some of its rows have no parent in T"), report);
+        assertEquals("1|0.99|007|2\nmany|1.234|7|4", run("SELECT n, price, code, twice FROM t ORDER BY id"));
+        assertEquals("2", run("SELECT * FROM outer_view"));
+        assertEquals("9|TRUE", run("SELECT id, at IS NOT NULL FROM FINAL TABLE (INSERT INTO t DEFAULT VALUES)"));
+    }
+
+    @Test
+    void rowsFillExistingTablesInAnyOrder() throws Exception {
+        run("CREATE TABLE p (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY); CREATE TABLE c (p INT REFERENCES p)");
+        load("postgresql", "INSERT INTO c VALUES (4); INSERT INTO p VALUES (4), (4) ON CONFLICT DO NOTHING;");
+        assertEquals("5", run("SELECT id FROM FINAL TABLE (INSERT INTO p DEFAULT VALUES)"));
+        assertThrows(SQLException.class, () -> run("INSERT INTO c VALUES (6)"));
+    }
+
+    @Test
+    void longValuesBecomeLargeObjects() throws Exception {
+        String text = "x".repeat(ColumnType.MAX_INLINE_LENGTH + 1);
+        String report = load("sqlite", "CREATE TABLE t (v TEXT); INSERT INTO t VALUES ('" + text + "');");
+        assertTrue(report.contains("T.V has the type CLOB"), report);
+        assertEquals(text, run("SELECT v FROM t"));
+    }
+
+    @Test
+    void errorInBatchNamesLineOfItsRow() throws Exception {
+        String errors = fail("mysql", "CREATE TABLE t (id int PRIMARY KEY);\nINSERT INTO t VALUES\n(1),\n(1),\n(2);");
+        assertTrue(errors.startsWith("Error: dump.sql, line 4: Unique index or primary key violation"), errors);
+    }
+
+    @Test
+    void faultyDumpChangesNothing() throws Exception {
+        String table = "CREATE TABLE t (id int);\n";
+        assertEquals(
+                "Error: dump.sql, line 4: the dump is cut off: it ends within the rows of COPY; create or copy the dump"
+                        + " again\nNothing was loaded.\n",
+                fail("postgresql", table + "COPY t (id) FROM stdin;\n1\n"));
+        assertTrue(fail("postgresql", table + "\\i rows.sql\n").contains("line 2: the client command \\i"));
+        assertTrue(fail("mysql", table + "INSERT INTO t VALUES (1, 2);").contains("2 values for 1 column"));
+        assertTrue(fail("mysql", table + "DROP TABLE IF EXISTS T;").contains("differ in case"));
+        assertTrue(fail("sqlite", "").contains("the dump is empty"));
+        assertEquals("", run("SHOW TABLES"));
+    }
+
+    @Test
+    void dumpDoesNotDropTableThatOthersNeed() throws Exception {
+        run("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (p INT REFERENCES p); INSERT INTO p VALUES (1)");
+        fail("mysql", "DROP TABLE IF EXISTS p; CREATE TABLE p (id int);");
+        assertEquals("1", run("SELECT * FROM p"));
+    }
+
+    @Test
+    void loaderReadsGzipUtf16AndByteOrderMark() throws Exception {
+        String dump = "CREATE TABLE IF NOT EXISTS t (v text);\r\nCOPY t (v) FROM stdin;\r\né\r\n\\.\r\n";
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(compressed)) {
+            out.write(dump.getBytes(UTF_8));
+        }
+        shell(0, compressed.toByteArray(), "--dialect", "postgresql");
+        shell(0, dump.getBytes(UTF_16), "--dialect", "postgresql");
+        load("postgresql", "\uFEFF" + dump);
+        assertEquals("é\né\né", run("SELECT v FROM t"));
+    }
+
+    @Test
+    void shellNamesDialectOfDump() throws Exception {
+        String dump = "PRAGMA foreign_keys=OFF;\n";
+        String advice = "dump.sql looks like a dump of SQLite; load it with --dialect sqlite\n";
+        assertTrue(shell(1, dump.getBytes(UTF_8)).endsWith("Hint: " + advice));
+        assertEquals("flotilla: " + advice, fail("mysql", dump));
+        assertTrue(shell(2, new byte[0], "--dialect", "oracle").contains("there are postgresql, mysql and sqlite"));
+    }
+
+    private String load(String dialect, String dump) throws IOException {
+        return shell(0, dump.getBytes(UTF_8), "--dialect", dialect);
+    }
+
+    private String fail(String dialect, String dump) throws IOException {
+        return shell(1, dump.getBytes(UTF_8), "--dialect", dialect);
+    }
+
+    private String shell(int expectedCode, byte[] dump, String... option) throws IOException {
+        String file = Files.write(folder.resolve("dump.sql"), dump).toString();
+        CapturedMain run = option.length == 0
+                ? CapturedMain.run("shell", URL, "-f", file)
+                : CapturedMain.run("shell", URL, "-f", file, option[0], option[1]);
+        assertEquals(expectedCode, run.code(), run.err());
+        return run.err().replace(file, "dump.sql");
+    }
+
+    private String run(String sql) throws SQLException {
+        StringJoiner rows = new StringJoiner("\n");
+        try (Statement statement = connection.createStatement()) {
+            ResultSet result = statement.execute(sql) ? statement.getResultSet() : null;
+            while (result != null && result.next()) {
+                StringJoiner row = new StringJoiner("|");
+                for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
+                    row.add(result.getString(i));
+                }
+                rows.add(row.toString());
+            }
+        }
+        return rows.toString();
+    }
+}
