@@ -155,6 +155,7 @@ final class PrewriteCommand {
 
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
+        peer.readCache().prefetchNewKeys(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);

@@ -29,6 +29,9 @@ public final class RegionReadCache implements KvReader {
      */
     private static final long LOCKS_QUIET_NS = 1_000_000_000L;
 
+    /** If the keys exist, the lookup for their run is an additional one. */
+    private static final int MIN_RUN_KEYS = 16;
+
     private final KvStore data;
     private final VersionCache versions;
     private final Clock clock;
@@ -197,6 +200,40 @@ public final class RegionReadCache implements KvReader {
         Pair newest = data.first(KvStore.Family.WRITE, prefix, end);
         versions.found(entry, owner, prefix, prefix.length, newest);
         return newest;
+    }
+
+    /**
+     * Learns with one lookup that a run of adjacent keys has no versions, as in a bulk insert. The keys of a run differ
+     * only in their last byte, so the lookup cannot pass many deletion markers of other keys.
+     *
+     * @param keys in ascending order
+     */
+    public void prefetchNewKeys(List<LatchedKey> keys) {
+        for (int from = 0, to = 0; from + MIN_RUN_KEYS <= keys.size(); from = to) {
+            byte[] first = keys.get(from).key();
+            do {
+                to++;
+            } while (to < keys.size() && areAdjacent(first, keys.get(to).key()));
+            if (to - from >= MIN_RUN_KEYS) {
+                prefetchRun(keys.subList(from, to));
+            }
+        }
+    }
+
+    private static boolean areAdjacent(byte[] one, byte[] other) {
+        return one.length == other.length && Arrays.mismatch(one, other) == one.length - 1;
+    }
+
+    private void prefetchRun(List<LatchedKey> run) {
+        byte[] end = MvccKeys.prefixEnd(MvccKeys.prefix(run.get(run.size() - 1).key()));
+        if (data.first(KvStore.Family.WRITE, MvccKeys.prefix(run.get(0).key()), end) != null) {
+            return;
+        }
+        // Only the loop writes versions, so the result still holds.
+        for (LatchedKey each : run) {
+            byte[] prefix = MvccKeys.prefix(each.key());
+            versions.found(versions.at(prefix, prefix.length), owner, prefix, prefix.length, null);
+        }
     }
 
     @Override

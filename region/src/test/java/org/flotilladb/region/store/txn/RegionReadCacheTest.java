@@ -1,9 +1,12 @@
 package org.flotilladb.region.store.txn;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.ref.WeakReference;
+import java.util.stream.IntStream;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
@@ -29,6 +32,24 @@ class RegionReadCacheTest {
         byte[] prefix = MvccKeys.prefix(KEY);
         assertNotNull(versions.at(prefix, prefix.length));
         assertNull(ended.get());
+    }
+
+    @Test
+    void prefetchMarksOnlyRunsWithoutVersionsAsNew() {
+        MemoryKvStore data = new MemoryKvStore();
+        var batch = data.batch();
+        batch.put(Family.WRITE, MvccKeys.write(new byte[] {2, 19}, 2), WriteRecord.put(1, KEY));
+        data.write(batch);
+        RegionReadCache cache = new RegionReadCache(
+                data, new VersionCache(1 << 16), new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
+
+        cache.prefetchNewKeys(IntStream.range(0, 60)
+                .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))
+                .toList());
+
+        assertTrue(cache.isNew(MvccKeys.write(new byte[] {1, 19}, 3)));
+        assertFalse(cache.isNew(MvccKeys.write(new byte[] {2, 19}, 3)));
+        assertTrue(cache.isNew(MvccKeys.write(new byte[] {3, 0}, 3)));
     }
 
     private RegionReadCache cacheWithVersion() {
