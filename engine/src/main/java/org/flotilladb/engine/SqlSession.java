@@ -74,6 +74,9 @@ public interface SqlSession extends AutoCloseable {
     /** Starts jobs in the name of the user. Any thread. */
     DatabaseJobs jobs();
 
+    /** Inserts the rows of jobs through this session. */
+    JobInserts jobInserts();
+
     /** Cancels the running statement. Any thread. */
     void cancel();
 

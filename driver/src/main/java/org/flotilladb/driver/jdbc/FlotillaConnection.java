@@ -27,6 +27,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.message.DbException;
@@ -384,12 +385,22 @@ public final class FlotillaConnection implements Connection {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
+        if (type == JobInserts.class) {
+            JobInserts inserts = (sql, rows, job, checkpoint) -> runExclusively(() -> {
+                session.jobInserts().commit(sql, rows, job, checkpoint);
+                return null;
+            });
+            return type.cast(inserts);
+        }
         return type == DatabaseJobs.class ? type.cast(session.jobs()) : h2().unwrap(type);
     }
 
     @Override
     public boolean isWrapperFor(Class<?> type) throws SQLException {
-        return type.isInstance(this) || type == DatabaseJobs.class || h2().isWrapperFor(type);
+        return type.isInstance(this)
+                || type == DatabaseJobs.class
+                || type == JobInserts.class
+                || h2().isWrapperFor(type);
     }
 
     @Override

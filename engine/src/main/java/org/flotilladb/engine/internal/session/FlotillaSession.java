@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.catalog.ConflictBackoff;
@@ -426,6 +427,11 @@ public final class FlotillaSession implements SqlSession {
     @Override
     public DatabaseJobs jobs() {
         return database.jobs().of(user);
+    }
+
+    @Override
+    public JobInserts jobInserts() {
+        return new JobInsertExecutor(this);
     }
 
     @Override

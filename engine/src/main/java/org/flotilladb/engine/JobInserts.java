@@ -1,0 +1,30 @@
+package org.flotilladb.engine;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Commits rows together with the checkpoint of a job, so that a job that continues after a crash inserts each row
+ * exactly once. The rows pass all checks, defaults and triggers of an INSERT. It has the thread safety of its session.
+ */
+public interface JobInserts {
+
+    /**
+     * A row that the table does not accept.
+     *
+     * @param index the position of the row in the list
+     */
+    record RefusedRow(int index, SQLException cause) {}
+
+    /**
+     * Runs one transaction. The session must be in autocommit mode.
+     *
+     * @param insertSql an INSERT up to the word VALUES, without this word
+     * @param rows parameters for {@link java.sql.PreparedStatement#setObject}, the same number in each row
+     * @param checkpoint receives the rows that the transaction omits, and returns the checkpoint. It may be called more
+     *     than once, and the last call counts. If it throws, nothing is committed
+     */
+    void commit(String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+            throws SQLException;
+}

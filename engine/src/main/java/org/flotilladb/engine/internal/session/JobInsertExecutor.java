@@ -1,0 +1,161 @@
+package org.flotilladb.engine.internal.session;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.internal.catalog.ConflictBackoff;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.h2.api.ErrorCode;
+
+/**
+ * Inserts the rows of a job as one batch, which needs no locks and no lookups. If the batch fails, an explicit
+ * transaction finds the rows that the table refuses. Used by the thread of the session.
+ */
+final class JobInsertExecutor implements JobInserts {
+    private static final int MAX_ATTEMPTS = 10;
+
+    /** The rows of one statement share H2's costs for a statement. */
+    private static final int PARAMETERS_PER_STATEMENT = 500;
+
+    /** Only a part that fails runs row by row, with a request for each row. */
+    private static final int ROWS_PER_PART = 50;
+
+    /** H2 reports these errors of values outside the SQLState classes for data. */
+    private static final Set<Integer> ROW_ERROR_CODES = Set.of(
+            ErrorCode.HEX_STRING_ODD_1,
+            ErrorCode.HEX_STRING_WRONG_1,
+            ErrorCode.INVALID_VALUE_2,
+            ErrorCode.ERROR_EXECUTING_TRIGGER_3);
+
+    private final FlotillaSession session;
+
+    JobInsertExecutor(FlotillaSession session) {
+        this.session = session;
+    }
+
+    @Override
+    public void commit(
+            String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+            throws SQLException {
+        if (!session.getAutoCommit()) {
+            throw new SQLException("A job inserts rows in transactions of its own: use autocommit mode.", "25001");
+        }
+        if (!rows.isEmpty() && commitAll(insertSql, rows, job, checkpoint.apply(List.of()))) {
+            return;
+        }
+        for (int attempt = 1; ; attempt++) {
+            try {
+                commitAccepted(insertSql, rows, job, checkpoint);
+                return;
+            } catch (SQLException e) {
+                boolean isConflict = "40001".equals(e.getSQLState()) || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1;
+                if (!isConflict || attempt == MAX_ATTEMPTS) {
+                    throw e;
+                }
+                ConflictBackoff.pause(attempt);
+            }
+        }
+    }
+
+    private boolean commitAll(String insertSql, List<Object[]> rows, OwnedJob job, byte[] checkpoint)
+            throws SQLException {
+        return session.executeTogether(statement(insertSql, rows.get(0).length, 1), h2 -> {
+                    insert(h2, insertSql, rows);
+                    return save(job, checkpoint);
+                })
+                .isPresent();
+    }
+
+    private void commitAccepted(
+            String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+            throws SQLException {
+        session.setAutoCommit(false);
+        try {
+            byte[] next = checkpoint.apply(insertAccepted(insertSql, rows));
+            session.execute(null, h2 -> save(job, next));
+            session.commit();
+        } finally {
+            session.rollback();
+            session.setAutoCommit(true);
+        }
+    }
+
+    private List<RefusedRow> insertAccepted(String insertSql, List<Object[]> rows) throws SQLException {
+        List<RefusedRow> refused = new ArrayList<>();
+        for (int from = 0; from < rows.size(); from += ROWS_PER_PART) {
+            List<Object[]> part = rows.subList(from, Math.min(rows.size(), from + ROWS_PER_PART));
+            String sql = statement(insertSql, part.get(0).length, 1);
+            if (session.executeTogether(sql, h2 -> insert(h2, insertSql, part)).isPresent()) {
+                continue;
+            }
+            for (int i = 0; i < part.size(); i++) {
+                List<Object[]> row = part.subList(i, i + 1);
+                try {
+                    session.execute(sql, h2 -> insert(h2, insertSql, row));
+                } catch (SQLException e) {
+                    if (!concernsRow(e)) {
+                        throw e;
+                    }
+                    refused.add(new RefusedRow(from + i, e));
+                }
+            }
+        }
+        return refused;
+    }
+
+    private static boolean concernsRow(SQLException e) {
+        String state = String.valueOf(e.getSQLState());
+        return state.startsWith("22") || state.startsWith("23") || ROW_ERROR_CODES.contains(e.getErrorCode());
+    }
+
+    private boolean save(OwnedJob job, byte[] checkpoint) throws SQLException {
+        try {
+            job.save(session.state().transaction(session.h2Session()), checkpoint);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
+        session.state().wrote(session.h2Session());
+        return true;
+    }
+
+    private static boolean insert(Connection h2, String insertSql, List<Object[]> rows) throws SQLException {
+        int rowsPerStatement = Math.max(1, PARAMETERS_PER_STATEMENT / rows.get(0).length);
+        int inFullStatements = rows.size() - rows.size() % rowsPerStatement;
+        insert(h2, insertSql, rows.subList(0, inFullStatements), rowsPerStatement);
+        insert(h2, insertSql, rows.subList(inFullStatements, rows.size()), 1);
+        return true;
+    }
+
+    private static void insert(Connection h2, String insertSql, List<Object[]> rows, int rowsPerStatement)
+            throws SQLException {
+        if (rows.isEmpty()) {
+            return;
+        }
+        int columns = rows.get(0).length;
+        try (PreparedStatement insert = h2.prepareStatement(statement(insertSql, columns, rowsPerStatement))) {
+            int parameter = 0;
+            for (Object[] row : rows) {
+                for (Object value : row) {
+                    insert.setObject(++parameter, value);
+                }
+                if (parameter == columns * rowsPerStatement) {
+                    insert.executeUpdate();
+                    parameter = 0;
+                }
+            }
+        }
+    }
+
+    private static String statement(String insertSql, int columns, int rows) {
+        String row = "(?" + ",?".repeat(columns - 1) + ")";
+        return insertSql + " VALUES " + String.join(",", Collections.nCopies(rows, row));
+    }
+}
