@@ -13,6 +13,8 @@ import java.util.Properties;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.recover.RecoverCommand;
+import org.flotilladb.server.cli.transfer.ExportCommand;
+import org.flotilladb.server.cli.transfer.ImportCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -30,6 +32,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
             DemoCommand.class,
             ServerCommand.class,
             ShellCommand.class,
+            ImportCommand.class,
+            ExportCommand.class,
             StatusCommand.class,
             ClusterCommand.class,
             CheckCommand.class,
@@ -169,7 +173,7 @@ public final class Main implements Runnable {
     @Override
     public void run() {
         throw new UsageException(
-                "a command is missing: demo, server, shell, status, cluster, check, certs, recover, bench, classpath, simulate"
+                "a command is missing: demo, server, shell, import, export, status, cluster, check, certs, recover, bench, classpath, simulate"
                         + " or history (see 'flotilla --help')");
     }
 

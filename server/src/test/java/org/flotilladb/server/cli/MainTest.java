@@ -105,7 +105,7 @@ class MainTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "''                              | flotilla: a command is missing: demo, server, shell, status, cluster, check, certs, recover, bench, classpath, simulate or history (see 'flotilla --help')",
+                "''                              | flotilla: a command is missing: demo, server, shell, import, export, status, cluster, check, certs, recover, bench, classpath, simulate or history (see 'flotilla --help')",
                 "serve                           | flotilla: there is no command 'serve'; did you mean server? See 'flotilla --help'.",
                 "sail                            | flotilla: there is no command 'sail'; there are demo, server, shell, status, cluster, check, certs, recover, bench, classpath, simulate, history. See 'flotilla --help'.",
                 "--verison                       | flotilla: there is no option '--verison'; did you mean --version? See 'flotilla --help'.",

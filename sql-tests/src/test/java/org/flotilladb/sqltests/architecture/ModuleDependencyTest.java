@@ -204,6 +204,8 @@ class ModuleDependencyTest {
                         TESTKIT,
                         "picocli..",
                         "org.jline..",
+                        "de.siegmar.fastcsv..",
+                        "com.fasterxml.jackson.core..",
                         "org.HdrHistogram..",
                         "org.bouncycastle.."))
                 .check(ALL);
@@ -262,6 +264,8 @@ class ModuleDependencyTest {
                                 SLF4J,
                                 "picocli..",
                                 "org.jline..",
+                                "de.siegmar.fastcsv..",
+                                "com.fasterxml.jackson.core..",
                                 "org.HdrHistogram..",
                                 "org.bouncycastle..",
                                 "com.sun.management..")));

@@ -1,0 +1,32 @@
+package org.flotilladb.server.cli.transfer.format;
+
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The options of {@code import} that replace what it detects about the text of a file. Null: detect it. */
+public final class ReadOptions {
+    @Option(names = "--format", paramLabel = "NAME", description = "csv, tsv or jsonl.")
+    FileFormat format;
+
+    @Option(names = "--encoding", paramLabel = "NAME", description = "For example UTF-8, windows-1251 or Shift_JIS.")
+    String encoding;
+
+    @Option(names = "--separator", paramLabel = "CHAR", description = "The character between fields, or tab.")
+    String separator;
+
+    @Option(names = "--header-line", paramLabel = "N", description = "The line with the names of the columns.")
+    Integer headerLine;
+
+    @Option(names = "--no-header", description = "The first line is a row. Fields fill the columns in their order.")
+    boolean noHeader;
+
+    @Option(names = "--no-quotes", description = "Quotes are ordinary characters.")
+    boolean noQuotes;
+
+    @Option(names = "--null", paramLabel = "TEXT", description = "A further text that means NULL, such as n/a.")
+    List<String> nullTexts = new ArrayList<>();
+
+    @Option(names = "--verbatim", description = "Keep blanks around values, and apostrophes before formulas.")
+    boolean verbatim;
+}

@@ -1,0 +1,121 @@
+package org.flotilladb.server.cli.transfer.format;
+
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PushbackReader;
+import java.io.Reader;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.util.Map;
+import org.flotilladb.server.cli.common.CliException;
+
+/** A file whose format, encoding and layout are known. Immutable. */
+public final class RowFile {
+    public static final String PARQUET_ADVICE = "Flotilla does not read or write Parquet; convert it with DuckDB, for"
+            + " example: duckdb -c \"COPY (FROM 'a.parquet') TO 'a.csv'\", or the other way round";
+
+    private static final int SAMPLE_CHARS = 1 << 18;
+
+    private static final Map<String, String> OTHER_FORMATS = Map.of(
+            "PAR1\u0015", PARQUET_ADVICE,
+            "PK\3\4", "this is a ZIP archive or a workbook; unpack it, or save the sheet as CSV",
+            "\u00d0\u00cf\u0011\u00e0", "this is a workbook of Excel; save the sheet as CSV",
+            "SQLite format 3\0", "this is a database of SQLite; load its .dump with 'flotilla shell URL -f FILE'",
+            "%PDF-", "this is a PDF document; import reads CSV, TSV and JSON Lines",
+            "(\u00b5/\u00fd", "this file is compressed with zstd; decompress it, or use gzip",
+            "\u00fd7zXZ", "this file is compressed with xz; decompress it, or use gzip",
+            "BZh91AY", "this file is compressed with bzip2; decompress it, or use gzip");
+
+    private final SourceFile file;
+    private final ReadOptions options;
+    private final Charset charset;
+
+    /** Null for JSON. */
+    private final CsvLayout layout;
+
+    private final boolean hasObjectPerLine;
+
+    public RowFile(SourceFile file, ReadOptions options) throws IOException {
+        this.file = file;
+        this.options = options;
+        rejectOtherFormats();
+        this.charset = TextEncoding.of(file, options.encoding);
+        String sample = sample();
+        String start = sample.stripLeading();
+        if (start.isEmpty()) {
+            throw new CliException("the file is empty");
+        }
+        FileFormat format = options.format != null ? options.format : FileFormat.ofName(file.name());
+        boolean isJson = format == null ? start.matches("(?s)(\\[\\s*)?\\{.*") : format == FileFormat.JSONL;
+        this.layout = isJson ? null : CsvLayout.detect(sample, sample.length() < SAMPLE_CHARS, options);
+        String firstLine = start.lines().findFirst().orElseThrow().strip();
+        this.hasObjectPerLine = !firstLine.startsWith("[") && (!firstLine.startsWith("{") || firstLine.endsWith("}"));
+    }
+
+    private void rejectOtherFormats() throws IOException {
+        String head = file.head();
+        OTHER_FORMATS.forEach((magic, advice) -> {
+            if (head.startsWith(magic)) {
+                throw new CliException(advice);
+            }
+        });
+        if (options.format == null && FileFormat.extension(file.name()).equals("sql")) {
+            throw new CliException("this is a SQL script; run it with 'flotilla shell URL -f FILE'");
+        }
+    }
+
+    private String sample() throws IOException {
+        CharBuffer sample = CharBuffer.allocate(SAMPLE_CHARS);
+        try (Reader in = text()) {
+            int count = 0;
+            while (count >= 0 && sample.hasRemaining()) {
+                count = in.read(sample);
+            }
+        }
+        return sample.flip().toString();
+    }
+
+    private Reader text() throws IOException {
+        PushbackReader in = new PushbackReader(new InputStreamReader(file.open(), charset.newDecoder()));
+        int first = in.read();
+        if (first >= 0 && first != '\ufeff') {
+            in.unread(first);
+        }
+        return in;
+    }
+
+    public RowSource open() throws IOException {
+        return layout == null ? new JsonRows(text(), hasObjectPerLine) : new CsvRows(text(), layout, options);
+    }
+
+    public SourceFile source() {
+        return file;
+    }
+
+    public boolean hasNames() {
+        return layout == null || !options.noHeader;
+    }
+
+    /** The line of the header if it was detected, otherwise 0. */
+    public long detectedHeaderLine() {
+        return layout == null || options.noHeader || options.headerLine != null ? 0 : layout.firstLine();
+    }
+
+    /** Spreadsheets write semicolons in countries whose decimal mark is the comma. */
+    public boolean suggestsDecimalComma() {
+        return layout != null && layout.separator() == ';';
+    }
+
+    /** Describes what was detected, in one line. */
+    public String description() {
+        String text = (layout == null ? "JSON" : "CSV")
+                + (file.isCompressed() ? ", gzip, " : ", ")
+                + charset
+                + (options.encoding == null && charset.equals(TextEncoding.WESTERN) ? " (assumed)" : "");
+        if (layout == null) {
+            return text;
+        }
+        return text + ", separator " + (layout.separator() == '\t' ? "tab" : "'" + layout.separator() + "'")
+                + (options.noHeader ? ", no header" : ", header in line " + layout.firstLine());
+    }
+}

@@ -1,0 +1,42 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.flotilladb.server.cli.common.CliException;
+
+/** Runs one piece of work on a thread of its own, which does not keep the process alive. */
+final class BackgroundTask<T> implements AutoCloseable {
+    private final FutureTask<T> task;
+
+    BackgroundTask(Callable<T> work) {
+        task = new FutureTask<>(work);
+        Thread thread = new Thread(task, "flotilla-import-reader");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** Waits for the result, and throws what the work has thrown. */
+    T result() throws IOException {
+        try {
+            return task.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CliException("the import was interrupted", e);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof IOException io) {
+                throw io;
+            } else if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+        }
+    }
+
+    /** Interrupts work that has not ended. */
+    @Override
+    public void close() {
+        task.cancel(true);
+    }
+}

@@ -1,0 +1,90 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.BufferedWriter;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.List;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.transfer.format.CsvOutput;
+
+/**
+ * The CSV file of rejected rows. It is synced before each checkpoint that counts its rows, so it has each row exactly
+ * once after a crash. It exists only after the first rejected row. Used by one thread.
+ */
+final class ErrorFile implements Closeable {
+    private static final List<String> OWN_COLUMNS = List.of("error_line", "error_column", "error_message");
+
+    private final Path path;
+    private final List<String> names;
+    private FileChannel channel;
+
+    /** @param committedBytes the length that an earlier run of this import has committed */
+    ErrorFile(Path path, List<String> names, long committedBytes) throws IOException {
+        this.path = path;
+        this.names = names;
+        if (Files.exists(path)) {
+            try (InputStream in = Files.newInputStream(path)) {
+                String start = new String(in.readNBytes(OWN_COLUMNS.get(0).length()), StandardCharsets.ISO_8859_1);
+                if (!OWN_COLUMNS.get(0).startsWith(start)) {
+                    throw new CliException(path + " exists and is not a file of errors; give --errors another name");
+                }
+            }
+            write(committedBytes, List.of());
+        } else if (!Files.isDirectory(path.toAbsolutePath().getParent())) {
+            throw new CliException("the directory of " + path + " does not exist; give --errors another name");
+        }
+    }
+
+    /** Replaces everything after the committed part, and returns the new length. */
+    long write(long committedBytes, List<RejectedRow> rows) throws IOException {
+        if (channel == null) {
+            if (rows.isEmpty() && !Files.exists(path)) {
+                return 0;
+            }
+            channel = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        }
+        channel.truncate(committedBytes).position(channel.size());
+        if (!rows.isEmpty()) {
+            Writer text = new BufferedWriter(
+                    new OutputStreamWriter(Channels.newOutputStream(channel), StandardCharsets.UTF_8));
+            CsvOutput out = new CsvOutput(text, ',', true);
+            if (channel.size() == 0) {
+                writeRow(out, OWN_COLUMNS, names);
+            }
+            for (RejectedRow each : rows) {
+                List<String> own = Arrays.asList(String.valueOf(each.row().line()), each.column(), each.problem());
+                String[] values = each.row().values();
+                writeRow(out, own, Arrays.asList(Arrays.copyOf(values, Math.max(values.length, names.size()))));
+            }
+            text.flush();
+            channel.force(false);
+        }
+        return channel.size();
+    }
+
+    private static void writeRow(CsvOutput out, List<String> own, List<String> values) throws IOException {
+        for (List<String> part : List.of(own, values)) {
+            for (String value : part) {
+                out.text(value);
+            }
+        }
+        out.endRow();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (channel != null) {
+            channel.close();
+        }
+    }
+}

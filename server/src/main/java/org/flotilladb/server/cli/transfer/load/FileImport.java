@@ -1,0 +1,245 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.flotilladb.engine.JobInserts.RefusedRow;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.transfer.format.RowFile;
+import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.table.SqlNames;
+import org.flotilladb.server.cli.transfer.table.TableColumn;
+import org.flotilladb.server.cli.transfer.table.TableName;
+import org.flotilladb.server.cli.transfer.types.FileSurvey;
+import org.flotilladb.server.cli.transfer.types.NotationOptions;
+
+/** Imports one CSV or JSON file into one table. Used by one thread, which a second one helps to read. */
+public final class FileImport implements AutoCloseable {
+    private static final String COLLECT_ADVICE = "add --errors FILE to collect such rows and import the others";
+
+    private final RowFile file;
+    private final ImportOptions options;
+    private final BackgroundTask<FileSurvey> surveyTask;
+
+    private Connection connection;
+    private TableName table;
+    private FileSurvey survey;
+
+    /** Whether the table has refused a row, so that the last transaction is certainly not committed. */
+    private boolean stoppedAtRow;
+
+    /** Begins to read the file, so that the caller can open the database in the meantime. */
+    public FileImport(RowFile file, NotationOptions notations, ImportOptions options) throws IOException {
+        if (options.table == null && file.source().name().equals("-")) {
+            throw new UsageException("standard input has no name for the table; add --table NAME");
+        }
+        if (options.errors != null
+                && Files.exists(options.errors)
+                && Files.isSameFile(options.errors, file.source().path())) {
+            throw new UsageException("--errors names the file to import; give it another name");
+        }
+        this.file = file;
+        this.options = options;
+        this.surveyTask = new BackgroundTask<>(() -> new FileSurvey(file, notations));
+    }
+
+    /** Returns whether all rows were imported. */
+    public boolean run(Connection target) throws IOException, SQLException {
+        connection = target;
+        table = options.table == null
+                ? TableName.ofFile(connection, Path.of(file.source().name()))
+                : TableName.parse(connection, options.table);
+        survey = surveyTask.result();
+        SourceRow malformed = survey.firstMalformed();
+        if (malformed != null && options.errors == null) {
+            throw new CliException("line " + malformed.line() + ": " + malformed.problem() + "; correct it, or "
+                    + COLLECT_ADVICE + ". Nothing was imported.");
+        }
+        ImportPlan plan = new ImportPlan(connection, table, survey, options);
+        plan.print(System.out);
+        if (options.dryRun) {
+            System.out.println("Nothing was imported (--dry-run).");
+            return true;
+        }
+        try (ImportJob job = new ImportJob(connection, "import " + file.source().fullName() + " into " + table)) {
+            decideOnUnfinishedJob(job, plan);
+            loadOrExplain(job, plan);
+            ImportCheckpoint end = job.committed();
+            System.out.println("Imported " + ImportJob.rows(end.importedRows()) + " into " + table + ".");
+            if (end.rejectedRows() > 0) {
+                System.err.println("flotilla: rejected " + ImportJob.rows(end.rejectedRows()) + "; see "
+                        + (options.errors == null ? "the error file of the earlier run" : options.errors));
+            }
+            return end.rejectedRows() == 0;
+        }
+    }
+
+    /** To continue in a table that was dropped or emptied would lose the first rows of the file. */
+    private void decideOnUnfinishedJob(ImportJob job, ImportPlan plan) throws SQLException {
+        long importedRows = job.committed().importedRows();
+        long tableRows = importedRows == 0 || plan.createsTable() ? 0 : table.countRows(connection);
+        if (options.restart || tableRows == 0) {
+            job.discard();
+        } else if (tableRows < importedRows) {
+            throw cannotContinue(job, "the table has only " + ImportJob.rows(tableRows));
+        }
+    }
+
+    private CliException cannotContinue(ImportJob job, String cause) {
+        return new CliException("the unfinished job " + job.id() + " has imported "
+                + ImportJob.rows(job.committed().importedRows()) + " of this file, but " + cause
+                + "; remove its rows from " + table + ", and add --restart");
+    }
+
+    private void loadOrExplain(ImportJob job, ImportPlan plan) throws IOException, SQLException {
+        try (RowSource in = file.open();
+                ErrorFile errors = options.errors == null
+                        ? null
+                        : new ErrorFile(
+                                options.errors, survey.names(), job.committed().errorFileBytes())) {
+            if (plan.createsTable()) {
+                execute(plan.createSql());
+            }
+            List<TableColumn> columns = plan.createsTable() ? TableColumn.of(connection, table) : plan.columns();
+            BatchReader reader = new BatchReader(in, survey, plan, columns, job.maxBatchRows(table));
+            if (!reader.skipTo(job.committed())) {
+                throw cannotContinue(job, "these rows of the file have changed");
+            }
+            job.start();
+            if (job.committed().readRows() > 0) {
+                System.out.println("Continuing job " + job.id() + " after "
+                        + ImportJob.rows(job.committed().readRows()) + ".");
+            }
+            try {
+                load(job, reader, table.insertSql(columns), errors);
+                for (TableColumn column : columns) {
+                    if (column.isIdentity()) {
+                        advanceIdentity(column);
+                    }
+                }
+                job.finish();
+            } catch (CliException | SQLException | KeySpaceException | IOException | UncheckedIOException e) {
+                throw stopped(job, plan, e);
+            }
+        }
+    }
+
+    private void load(ImportJob job, BatchReader reader, String insertSql, ErrorFile errors)
+            throws IOException, SQLException {
+        job.progress(table, survey.rows());
+        for (BatchReader.Batch next = reader.next(); next.readRows() > 0; ) {
+            BatchReader.Batch batch = next;
+            try (BackgroundTask<BatchReader.Batch> ahead = new BackgroundTask<>(reader::next)) {
+                job.commit(insertSql, batch.values(), refused -> checkpoint(job.committed(), batch, refused, errors));
+                job.progress(table, survey.rows());
+                next = ahead.result();
+            }
+        }
+    }
+
+    /** Records the rejected rows of a batch, or throws to prevent its commit. */
+    private ImportCheckpoint checkpoint(
+            ImportCheckpoint before, BatchReader.Batch batch, List<RefusedRow> refused, ErrorFile errors) {
+        List<RejectedRow> rejected = new ArrayList<>(batch.rejected());
+        for (RefusedRow each : refused) {
+            rejected.add(new RejectedRow(batch.sources().get(each.index()), null, ImportJob.message(each.cause())));
+        }
+        rejected.sort(Comparator.comparingLong(each -> each.row().line()));
+        long rejectedRows = before.rejectedRows() + rejected.size();
+        if (!rejected.isEmpty() && (errors == null || rejectedRows > options.maxErrors)) {
+            stoppedAtRow = true;
+            throw new CliException(
+                    errors == null
+                            ? rejected.get(0).message() + "; correct it, or " + COLLECT_ADVICE
+                            : "more than " + ImportJob.rows(options.maxErrors) + " would be rejected, such as "
+                                    + rejected.get(0).message() + "; correct the cause, or raise --max-errors");
+        }
+        try {
+            long errorFileBytes =
+                    errors == null ? before.errorFileBytes() : errors.write(before.errorFileBytes(), rejected);
+            return new ImportCheckpoint(
+                    0, before.readRows() + batch.readRows(), batch.fingerprint(), rejectedRows, errorFileBytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Leaves the job unfinished if rows may be committed, so that the same command continues after them. */
+    private CliException stopped(ImportJob job, ImportPlan plan, Exception cause) throws SQLException {
+        String message = ImportJob.message(cause);
+        long importedRows = job.committed().importedRows();
+        if (ImportJob.isCancellation(cause)) {
+            return new CliException(message + ". " + table + " keeps " + ImportJob.rows(importedRows) + ".", cause);
+        }
+        boolean isRefused = cause instanceof SQLException sql
+                && !String.valueOf(sql.getSQLState()).startsWith("08");
+        if (importedRows == 0 && (stoppedAtRow || isRefused)) {
+            job.fail(message);
+            if (plan.createsTable() && table.countRows(connection) == 0) {
+                execute("DROP TABLE " + table.sql());
+            }
+            return new CliException(message + ". Nothing was imported.", cause);
+        }
+        return new CliException(
+                message + ". The import has committed " + ImportJob.rows(importedRows)
+                        + ", and the same command continues it.",
+                cause);
+    }
+
+    /** Otherwise the next INSERT would generate a value that the file has used. */
+    private void advanceIdentity(TableColumn column) throws SQLException {
+        String name = SqlNames.quoted(column.name());
+        String sql = "SELECT (SELECT MIN(" + name + ") FROM " + table.sql() + "), (SELECT MAX(" + name + ") FROM "
+                + table.sql() + "), IDENTITY_BASE, IDENTITY_INCREMENT FROM INFORMATION_SCHEMA.COLUMNS"
+                + " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND COLUMN_NAME = ?";
+        BigDecimal next;
+        try (PreparedStatement query = connection.prepareStatement(sql)) {
+            query.setString(1, table.schema());
+            query.setString(2, table.name());
+            query.setString(3, column.name());
+            try (ResultSet row = query.executeQuery()) {
+                row.next();
+                BigDecimal base = row.getBigDecimal(3);
+                BigDecimal increment = row.getBigDecimal(4);
+                BigDecimal last = row.getBigDecimal(increment.signum() > 0 ? 2 : 1);
+                if (last == null || base == null || base.subtract(last).signum() == increment.signum()) {
+                    return;
+                }
+                next = last.add(increment);
+            }
+        }
+        String restart =
+                "ALTER TABLE " + table.sql() + " ALTER COLUMN " + name + " RESTART WITH " + next.toPlainString();
+        try {
+            execute(restart);
+        } catch (SQLException e) {
+            System.err.println("Warning: the identity column may repeat imported values, because this statement has"
+                    + " failed: " + restart + ": " + ErrorFormatter.of(e));
+        }
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    @Override
+    public void close() {
+        surveyTask.close();
+    }
+}

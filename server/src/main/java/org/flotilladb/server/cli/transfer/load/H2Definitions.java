@@ -1,0 +1,112 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+
+/** Copies the definitions of an H2 database, and lists those that it leaves out. Used by one thread. */
+final class H2Definitions {
+    private static final Pattern IRRELEVANT = Pattern.compile("--|SET (CREATE_BUILD|DB_CLOSE_DELAY|DEFAULT_LOCK_TIMEOUT"
+            + "|CACHE_SIZE|WRITE_DELAY|RETENTION_TIME|LOCK_MODE|MAX_\\w+|DEFAULT_TABLE_TYPE|TRACE_\\w+)\\b");
+    private static final Pattern USER = Pattern.compile("CREATE USER IF NOT EXISTS \"((?:[^\"]|\"\")*+)\"");
+    private static final Pattern RIGHTS = Pattern.compile("CREATE ROLE|GRANT");
+    private static final Pattern CODE = Pattern.compile("CREATE (FORCE )?(TRIGGER|ALIAS|AGGREGATE)");
+    private static final Pattern LINK = Pattern.compile("CREATE (FORCE )?((GLOBAL|LOCAL) TEMPORARY )?LINKED TABLE");
+    private static final Pattern OWNER = Pattern.compile(" AUTHORIZATION \"(?:[^\"]|\"\")*+\"$");
+
+    /** The words and the name with which a statement begins. The rest of a linked table contains a password. */
+    private static final Pattern HEAD =
+            Pattern.compile("[^\"(']*+((\"[^\"]*+\"\\.?)++( ADD CONSTRAINT (\"[^\"]*+\"\\.?)++)?)?");
+
+    /** H2's errors for a table, index, sequence, view, constraint, constant, domain and primary key that exist. */
+    private static final Set<Integer> EXISTS = Set.of(42101, 42111, 90035, 90038, 90045, 90114, 90119, 90017);
+
+    private final List<String> statements = new ArrayList<>();
+    private final List<String> leftOut = new ArrayList<>();
+
+    H2Definitions(Connection source) throws SQLException {
+        String ownUser = source.getMetaData().getUserName();
+        try (Statement statement = source.createStatement();
+                ResultSet script = statement.executeQuery("SCRIPT NODATA NOPASSWORDS")) {
+            while (script.next()) {
+                add(script.getString(1).strip().replaceFirst(";$", ""), ownUser);
+            }
+        }
+    }
+
+    private void add(String sql, String ownUser) {
+        Matcher user = USER.matcher(sql);
+        boolean isUser = user.lookingAt();
+        if (IRRELEVANT.matcher(sql).lookingAt() || (isUser && user.group(1).equalsIgnoreCase(ownUser))) {
+            return;
+        }
+        if (isUser || RIGHTS.matcher(sql).lookingAt()) {
+            leaveOut(sql, "create users and rights again");
+        } else if (CODE.matcher(sql).lookingAt()) {
+            leaveOut(sql, "it runs Java code; create it again");
+        } else if (LINK.matcher(sql).lookingAt()) {
+            leaveOut(sql, "its rows are in another database");
+        } else if (sql.startsWith("SET ")) {
+            leaveOut(sql, "it would change the whole database; run it before the import if you need it");
+        } else if (sql.startsWith("CREATE SCHEMA")) {
+            statements.add(OWNER.matcher(sql).replaceFirst(""));
+        } else {
+            // With FORCE, a view would be created although it cannot run.
+            statements.add(sql.replaceFirst("^CREATE FORCE ", "CREATE "));
+        }
+    }
+
+    private void leaveOut(String sql, String reason) {
+        Matcher head = HEAD.matcher(sql);
+        String shown = head.lookingAt() ? head.group().replace(" FORCE", "").replace(" IF NOT EXISTS", "") : sql;
+        leftOut.add(SourceRow.printable(shown.strip()) + ": " + reason);
+    }
+
+    /**
+     * Runs the statements in rounds, because a definition may need a later one.
+     *
+     * @param isRepeated whether an earlier run of this import may have created objects
+     */
+    void create(Connection target, boolean isRepeated) throws SQLException {
+        List<String> pending = statements;
+        while (!pending.isEmpty()) {
+            Map<String, SQLException> failed = new LinkedHashMap<>();
+            for (String sql : pending) {
+                try (Statement statement = target.createStatement()) {
+                    statement.setEscapeProcessing(false);
+                    statement.execute(sql);
+                } catch (SQLException e) {
+                    if (isTemporary(e)) {
+                        throw e;
+                    }
+                    if (!isRepeated || !EXISTS.contains(e.getErrorCode())) {
+                        failed.put(sql, e);
+                    }
+                }
+            }
+            if (failed.size() == pending.size()) {
+                failed.forEach((sql, cause) -> leaveOut(sql, ImportJob.message(cause)));
+                return;
+            }
+            pending = List.copyOf(failed.keySet());
+        }
+    }
+
+    /** Such an error says nothing about the definition, so the import must not leave it out. */
+    private static boolean isTemporary(SQLException e) {
+        return String.valueOf(e.getSQLState()).matches("(08|40|53|57|HYT).*");
+    }
+
+    List<String> leftOut() {
+        return leftOut;
+    }
+}

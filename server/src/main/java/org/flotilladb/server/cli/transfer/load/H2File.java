@@ -1,0 +1,103 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
+
+/** Recognizes the file of an H2 database, and opens it read-only. Stateless. */
+public final class H2File {
+    private static final String SUFFIX = ".mv.db";
+    private static final String ENCRYPTED = "H2encrypt\n";
+    private static final String PAGE_STORE = "-- H2 0.5/";
+    private static final Pattern FORMAT = Pattern.compile("^H:2,.*?\\bformat:(\\d+)");
+    private static final int READABLE_FORMAT = 3;
+
+    private static final int WRONG_USER_OR_PASSWORD = 28000;
+    private static final int DATABASE_IN_USE = 90020;
+    private static final int SCHEMA_NOT_FOUND = 90079;
+
+    private H2File() {}
+
+    public static boolean matches(SourceFile file) throws IOException {
+        String head = file.head();
+        return head.startsWith("H:2,")
+                || head.startsWith(ENCRYPTED)
+                || head.startsWith(PAGE_STORE)
+                || file.name().endsWith(SUFFIX);
+    }
+
+    static Connection open(SourceFile file, ImportOptions options) throws IOException {
+        checkFormat(file.head(), options);
+        String path = file.path().toString();
+        // A semicolon would begin a setting in the URL.
+        if (file.isCompressed() || !path.endsWith(SUFFIX) || path.contains(";")) {
+            throw new CliException("H2 opens only an uncompressed file whose path ends with " + SUFFIX
+                    + " and has no semicolon; copy the database to such a file");
+        }
+        String url = "jdbc:h2:file:" + path.substring(0, path.length() - SUFFIX.length())
+                + ";ACCESS_MODE_DATA=r;IFEXISTS=TRUE;TRACE_LEVEL_FILE=0;LAZY_QUERY_EXECUTION=TRUE"
+                + (options.h2Settings == null ? "" : ";" + options.h2Settings);
+        try {
+            try {
+                return logIn(url, options);
+            } catch (SQLException e) {
+                if (e.getErrorCode() != SCHEMA_NOT_FOUND) {
+                    throw e;
+                }
+                // H2 needs this setting to read the file, but does not store it there.
+                return logIn(url + ";DATABASE_TO_LOWER=TRUE", options);
+            }
+        } catch (SQLException e) {
+            throw new CliException(
+                    switch (e.getErrorCode()) {
+                        case WRONG_USER_OR_PASSWORD -> "H2 rejects the login; add --h2-user and --h2-password";
+                        case DATABASE_IN_USE -> "another program has opened this database; stop it first";
+                        default ->
+                            "H2 cannot open the file: " + ErrorFormatter.of(e)
+                                    + "; if its URL had settings, add them with --h2-settings";
+                    },
+                    e);
+        }
+    }
+
+    private static Connection logIn(String url, ImportOptions options) throws SQLException {
+        try {
+            return DriverManager.getConnection(url, options.h2User == null ? "sa" : options.h2User, options.h2Password);
+        } catch (SQLException e) {
+            if (options.h2User != null || e.getErrorCode() != WRONG_USER_OR_PASSWORD) {
+                throw e;
+            }
+            // A database that was created without a user has one with an empty name.
+            return DriverManager.getConnection(url, "", options.h2Password);
+        }
+    }
+
+    private static void checkFormat(String head, ImportOptions options) {
+        if (head.startsWith(ENCRYPTED)) {
+            if (options.h2Settings == null) {
+                throw new CliException("this H2 database is encrypted; add --h2-settings CIPHER=AES and --h2-password,"
+                        + " whose value is the password of the file, a blank, and the password of the user");
+            }
+            return;
+        }
+        Matcher stated = FORMAT.matcher(head);
+        int format = head.startsWith(PAGE_STORE) ? 1 : stated.find() ? Integer.parseInt(stated.group(1)) : 0;
+        if (format == 0) {
+            throw new CliException(
+                    "the file does not begin like a database of H2; it is damaged, or has another format");
+        }
+        if (format != READABLE_FORMAT) {
+            String writer = format == 1 ? "H2 1.4 or older" : format == 2 ? "H2 2.0 or 2.1" : "A newer H2";
+            throw new CliException(writer + " has written this file, and only the files of H2 2.2 to 2.5 can be read."
+                    + " Write a script with the jar of that version: java -cp h2.jar org.h2.tools.Script -url"
+                    + " jdbc:h2:./NAME -user sa -script dump.sql. Then load it: flotilla shell URL -c \"RUNSCRIPT FROM"
+                    + " 'dump.sql'" + (format == 1 ? " FROM_1X" : "") + "\"");
+        }
+    }
+}

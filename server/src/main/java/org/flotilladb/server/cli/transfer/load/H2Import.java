@@ -1,0 +1,236 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.flotilladb.engine.JobInserts.RefusedRow;
+import org.flotilladb.engine.factory.CopiedRow;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.table.TableColumn;
+import org.flotilladb.server.cli.transfer.table.TableName;
+
+/**
+ * Imports a whole H2 database. It creates all definitions first, so that no index is built from a full table. Used by
+ * one thread.
+ */
+public final class H2Import implements AutoCloseable {
+    private static final String TABLES = "SELECT TABLE_SCHEMA, TABLE_NAME FROM INFORMATION_SCHEMA.TABLES"
+            + " WHERE TABLE_TYPE = 'BASE TABLE' AND STORAGE_TYPE IN ('CACHED', 'MEMORY')"
+            + " AND UPPER(TABLE_SCHEMA) NOT IN ('INFORMATION_SCHEMA', 'PG_CATALOG') ORDER BY 1, 2";
+
+    private final SourceFile file;
+    private final ImportOptions options;
+    private final long fingerprint;
+    private final Connection source;
+
+    public H2Import(SourceFile file, ImportOptions options) throws IOException {
+        if (options.table != null
+                || options.errors != null
+                || !options.primaryKey.isEmpty()
+                || !options.skippedColumns.isEmpty()) {
+            throw new UsageException("an H2 database is imported as a whole; omit --table, --errors, --primary-key and"
+                    + " --skip-column");
+        }
+        this.file = file;
+        this.options = options;
+        this.fingerprint = 31 * Files.getLastModifiedTime(file.path()).toMillis() + file.sizeBytes();
+        this.source = H2File.open(file, options);
+    }
+
+    /** Returns whether nothing was left out. */
+    public boolean run(Connection target) throws IOException, SQLException {
+        if (!source.getSchema().equalsIgnoreCase(target.getSchema())) {
+            throw new UsageException("an H2 database keeps its schemas; remove SCHEMA from the URL");
+        }
+        if (!source.getSchema().equals(target.getSchema())) {
+            throw new CliException("only one of the two databases stores its names in lower case; import into a new"
+                    + " database whose URL has DATABASE_TO_LOWER="
+                    + source.getMetaData().storesLowerCaseIdentifiers());
+        }
+        H2Definitions definitions = new H2Definitions(source);
+        List<TableName> tables = tables();
+        System.out.println("File: H2 database, " + tables.size() + (tables.size() == 1 ? " table" : " tables"));
+        if (options.dryRun) {
+            for (TableName table : tables) {
+                printTable(table, ImportJob.rows(table.countRows(source)));
+            }
+            System.out.println("Nothing was imported (--dry-run).");
+        } else {
+            try (ImportJob job = new ImportJob(target, "import " + file.fullName())) {
+                copy(job, target, definitions, tables);
+            }
+        }
+        if (!definitions.leftOut().isEmpty()) {
+            System.out.println("Left out:");
+            definitions.leftOut().forEach(line -> System.out.println("  " + line));
+        }
+        return options.dryRun || definitions.leftOut().isEmpty();
+    }
+
+    private List<TableName> tables() throws SQLException {
+        List<TableName> tables = new ArrayList<>();
+        try (Statement statement = source.createStatement();
+                ResultSet row = statement.executeQuery(TABLES)) {
+            while (row.next()) {
+                tables.add(new TableName(row.getString(1), row.getString(2)));
+            }
+        }
+        return tables;
+    }
+
+    private void copy(ImportJob job, Connection target, H2Definitions definitions, List<TableName> tables)
+            throws IOException, SQLException {
+        boolean continues = begin(job, target, tables);
+        try (Statement statement = target.createStatement()) {
+            definitions.create(target, continues);
+            // Rows may refer to later ones. The setting holds only in this process.
+            statement.execute("SET REFERENTIAL_INTEGRITY FALSE");
+            long totalRows = 0;
+            try {
+                for (int i = 0; i < tables.size(); i++) {
+                    totalRows += copyTable(job, target, tables.get(i), i);
+                }
+            } finally {
+                statement.execute("SET REFERENTIAL_INTEGRITY TRUE");
+            }
+            job.finish();
+            System.out.println("Imported " + ImportJob.rows(totalRows) + ".");
+        } catch (CliException | SQLException | KeySpaceException e) {
+            String state = ImportJob.isCancellation(e)
+                    ? ". The imported tables and rows remain."
+                    : ". The same command continues the import.";
+            throw new CliException(ImportJob.message(e) + state, e);
+        }
+    }
+
+    /** Returns whether an unfinished job continues. */
+    private boolean begin(ImportJob job, Connection target, List<TableName> tables) throws SQLException {
+        List<TableName> existing = new ArrayList<>();
+        for (TableName table : tables) {
+            if (table.exists(target)) {
+                existing.add(table);
+            }
+        }
+        boolean isUnfinished = !job.committed().equals(ImportCheckpoint.START);
+        if (isUnfinished && !options.restart && !existing.isEmpty()) {
+            if (job.committed().fingerprint() != fingerprint || !hasCommittedRows(target, tables, job.committed())) {
+                throw new CliException("the file or the imported tables have changed since job " + job.id()
+                        + " was interrupted; drop these tables, and add --restart");
+            }
+            System.out.println("Continuing job " + job.id() + ".");
+            return true;
+        }
+        if (!existing.isEmpty()) {
+            throw new CliException("table " + existing.get(0) + " exists in both databases; drop it, or import into"
+                    + " a new database");
+        }
+        job.discard();
+        job.start();
+        job.save(new ImportCheckpoint(0, 0, fingerprint, 0, 0));
+        return isUnfinished;
+    }
+
+    private boolean hasCommittedRows(Connection target, List<TableName> tables, ImportCheckpoint checkpoint)
+            throws SQLException {
+        for (int i = 0; i <= checkpoint.table(); i++) {
+            TableName table = tables.get(i);
+            long expected = i < checkpoint.table() ? table.countRows(source) : checkpoint.readRows();
+            if (table.exists(target) && table.countRows(target) < expected) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns the number of rows that the table has received, including those of earlier runs. */
+    private long copyTable(ImportJob job, Connection target, TableName table, int index)
+            throws IOException, SQLException {
+        long totalRows = table.countRows(source);
+        if (!table.exists(target)) {
+            printTable(table, "left out with its " + ImportJob.rows(totalRows));
+            return 0;
+        }
+        List<TableColumn> columns = new ArrayList<>(TableColumn.of(source, table));
+        columns.removeIf(TableColumn::isComputed);
+        if (totalRows > 0 && columns.isEmpty()) {
+            throw new CliException("table " + table + " has rows, but no column with values; drop it in H2");
+        }
+        long doneRows = job.committed().table() == index ? job.committed().readRows() : 0;
+        if (index < job.committed().table() || doneRows > 0) {
+            if (totalRows > 0 && table.countRows(target) == 0) {
+                throw new CliException("table " + table + " was dropped since job " + job.id() + " was interrupted;"
+                        + " drop the other imported tables, and add --restart");
+            }
+        }
+        if (index >= job.committed().table() && doneRows < totalRows) {
+            int maxRows = job.maxBatchRows(table);
+            String sql = "SELECT " + TableColumn.sqlList(columns) + " FROM " + table.sql() + " ORDER BY _ROWID_";
+            try (Statement statement = source.createStatement();
+                    ResultSet rows = statement.executeQuery(sql)) {
+                for (long i = 0; i < doneRows; i++) {
+                    rows.next();
+                }
+                while (doneRows < totalRows) {
+                    List<Object[]> batch = nextBatch(rows, columns.size(), Math.min(maxRows, totalRows - doneRows));
+                    commit(job, table, table.insertSql(columns), batch, index, doneRows);
+                    doneRows += batch.size();
+                    job.progress(table, totalRows);
+                }
+                if (rows.next()) {
+                    throw damaged();
+                }
+            }
+        }
+        printTable(table, ImportJob.rows(totalRows));
+        return totalRows;
+    }
+
+    private static List<Object[]> nextBatch(ResultSet rows, int columns, long maxRows)
+            throws IOException, SQLException {
+        List<Object[]> batch = new ArrayList<>();
+        long sizeBytes = 0;
+        while (batch.size() < maxRows && sizeBytes < ImportJob.MAX_BATCH_BYTES) {
+            if (!rows.next()) {
+                throw damaged();
+            }
+            CopiedRow row = CopiedRow.of(rows, columns);
+            batch.add(row.values());
+            sizeBytes += row.sizeBytes();
+        }
+        return batch;
+    }
+
+    private static CliException damaged() {
+        return new CliException("H2 counts other rows than it returns; repair the file with org.h2.tools.Recover");
+    }
+
+    private void commit(ImportJob job, TableName table, String sql, List<Object[]> batch, int index, long doneRows)
+            throws SQLException {
+        job.commit(sql, batch, refused -> {
+            if (!refused.isEmpty()) {
+                RefusedRow first = refused.get(0);
+                throw new CliException("table " + table + ", row " + (doneRows + first.index() + 1) + ": "
+                        + ImportJob.message(first.cause()) + "; remove the cause in the imported table");
+            }
+            return new ImportCheckpoint(index, doneRows + batch.size(), fingerprint, 0, 0);
+        });
+    }
+
+    private static void printTable(TableName table, String state) {
+        System.out.println("  " + SourceRow.printable(table.toString()) + ": " + state);
+    }
+
+    @Override
+    public void close() throws SQLException {
+        source.close();
+    }
+}

@@ -1,0 +1,147 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.JobInserts.RefusedRow;
+import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.table.TableName;
+
+/** The job of an import: it commits batches with their checkpoints, and reports progress. Used by one thread. */
+final class ImportJob implements AutoCloseable {
+    /** A transaction within both limits fits one request, so it commits in one phase if one Region has its keys. */
+    static final int MAX_BATCH_BYTES = 2 << 20;
+
+    private static final int MAX_BATCH_KEYS = 4000;
+
+    private static final long PRINT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
+
+    private final Connection connection;
+    private final DatabaseJobs jobs;
+    private final JobInserts inserts;
+    private final String description;
+    private OwnedJob job;
+    private ImportCheckpoint committed = ImportCheckpoint.START;
+    private long printedNs = System.nanoTime();
+
+    /** Takes over the unfinished job with this description, if there is one. */
+    ImportJob(Connection connection, String description) throws SQLException {
+        this.connection = connection;
+        this.jobs = connection.unwrap(DatabaseJobs.class);
+        this.inserts = connection.unwrap(JobInserts.class);
+        this.description = description;
+        this.job = jobs.resume(JobKind.IMPORT, description);
+        if (job != null) {
+            committed = ImportCheckpoint.of(job.checkpoint());
+        }
+    }
+
+    /** Ends the job that was taken over, so that the import begins at the first row. */
+    void discard() {
+        fail("A later import has begun at the first row.");
+        job = null;
+        committed = ImportCheckpoint.START;
+    }
+
+    /** Records a new job, unless one was taken over. */
+    void start() {
+        if (job == null) {
+            job = jobs.start(JobKind.IMPORT, description);
+        }
+    }
+
+    long id() {
+        return job.id();
+    }
+
+    ImportCheckpoint committed() {
+        return committed;
+    }
+
+    void save(ImportCheckpoint checkpoint) {
+        job.save(checkpoint.toBytes());
+        committed = checkpoint;
+    }
+
+    /** Each index and each foreign key adds at most one key to a row. */
+    int maxBatchRows(TableName table) throws SQLException {
+        String ofTable = " WHERE TABLE_SCHEMA = ?1 AND TABLE_NAME = ?2";
+        try (PreparedStatement query =
+                connection.prepareStatement("SELECT (SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES"
+                        + ofTable + ") + (SELECT COUNT(*) FROM INFORMATION_SCHEMA.TABLE_CONSTRAINTS" + ofTable
+                        + " AND CONSTRAINT_TYPE = 'FOREIGN KEY')")) {
+            query.setString(1, table.schema());
+            query.setString(2, table.name());
+            try (ResultSet count = query.executeQuery()) {
+                count.next();
+                return Math.max(1, MAX_BATCH_KEYS / (1 + count.getInt(1)));
+            }
+        }
+    }
+
+    /** See {@link JobInserts#commit}. */
+    void commit(String insertSql, List<Object[]> rows, Function<List<RefusedRow>, ImportCheckpoint> checkpoint)
+            throws SQLException {
+        ImportCheckpoint[] next = new ImportCheckpoint[1];
+        try (OwnedJob.Step step = job.step()) {
+            inserts.commit(insertSql, rows, job, refused -> {
+                next[0] = checkpoint.apply(refused);
+                return next[0].toBytes();
+            });
+        }
+        committed = next[0];
+    }
+
+    void progress(TableName table, long totalRows) {
+        job.progress("loading " + table, committed.readRows(), totalRows);
+        if (System.nanoTime() - printedNs >= PRINT_INTERVAL_NS) {
+            printedNs = System.nanoTime();
+            System.err.printf(Locale.ROOT, "%s: %,d of %s%n", table, committed.readRows(), rows(totalRows));
+        }
+    }
+
+    static String rows(long count) {
+        return String.format(Locale.ROOT, count == 1 ? "%,d row" : "%,d rows", count);
+    }
+
+    void finish() {
+        job.finish();
+    }
+
+    void fail(String message) {
+        if (job != null) {
+            job.fail(message);
+        }
+    }
+
+    /** Whether the error shows that an administrator has cancelled the job. */
+    static boolean isCancellation(Exception e) {
+        return e instanceof KeySpaceException known
+                ? known.kind() == KeySpaceException.Kind.CANCELLED
+                : e instanceof SQLException sql && "57014".equals(sql.getSQLState());
+    }
+
+    /** Returns the message of an error without its final point. */
+    static String message(Exception e) {
+        String message = e instanceof KeySpaceException ? e.getMessage() : ErrorFormatter.of(e);
+        return SourceRow.printable(message).replaceFirst("\\.$", "");
+    }
+
+    @Override
+    public void close() {
+        if (job != null) {
+            job.close();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package org.flotilladb.server.cli.transfer.table;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.text.Normalizer;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Turns the texts of users into names of one database. Names reach SQL only in quotes. Immutable. */
+public final class SqlNames {
+    private static final Pattern WORD_GAPS = Pattern.compile("[\\s\\p{Z}\\p{Cc}-]+");
+
+    private final boolean foldsToUpper;
+    private final boolean foldsToLower;
+
+    public SqlNames(Connection connection) throws SQLException {
+        DatabaseMetaData database = connection.getMetaData();
+        this.foldsToUpper = database.storesUpperCaseIdentifiers();
+        this.foldsToLower = database.storesLowerCaseIdentifiers();
+    }
+
+    public static String quoted(String name) {
+        return '"' + name.replace("\"", "\"\"") + '"';
+    }
+
+    /** Returns the name as the database stores it if a statement has it without quotes. */
+    String folded(String name) {
+        return foldsToUpper ? name.toUpperCase(Locale.ROOT) : foldsToLower ? name.toLowerCase(Locale.ROOT) : name;
+    }
+
+    /** Returns the name of a new column or table: {@code First name} becomes FIRST_NAME, which needs no quotes. */
+    public String created(String text) {
+        return folded(WORD_GAPS.matcher(composed(text)).replaceAll("_"));
+    }
+
+    /** Returns the same text for names that differ only in letter case, blanks, hyphens and underscores. */
+    public static String matchKey(String name) {
+        return WORD_GAPS.matcher(composed(name)).replaceAll("").replace("_", "").toUpperCase(Locale.ROOT);
+    }
+
+    private static String composed(String text) {
+        return Normalizer.normalize(text, Normalizer.Form.NFC);
+    }
+}

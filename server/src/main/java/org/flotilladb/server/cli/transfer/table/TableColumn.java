@@ -1,0 +1,89 @@
+package org.flotilladb.server.cli.transfer.table;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * A column as INFORMATION_SCHEMA describes it.
+ *
+ * @param type the name of the type in upper case, without parameters
+ * @param precision the limit of the characters, digits or bits
+ * @param scale the digits of the fraction of a number or a second
+ * @param elementType for an array, the type of its innermost elements; otherwise empty
+ * @param isRequired whether an INSERT must give it a value
+ */
+public record TableColumn(
+        String name,
+        String type,
+        long precision,
+        int scale,
+        String elementType,
+        boolean isIdentity,
+        boolean isComputed,
+        boolean isRequired) {
+
+    private static final String QUERY = """
+            SELECT COLUMN_NAME, DATA_TYPE, COALESCE(CHARACTER_MAXIMUM_LENGTH, NUMERIC_PRECISION),
+                COALESCE(NUMERIC_SCALE, DATETIME_PRECISION), IS_IDENTITY, IS_GENERATED,
+                IS_NULLABLE, COALESCE(COLUMN_DEFAULT, DOMAIN_NAME), DTD_IDENTIFIER
+            FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION""";
+
+    /** H2 adds an underscore to the identifier for each dimension. */
+    private static final String ELEMENT_QUERY = """
+            SELECT DATA_TYPE FROM INFORMATION_SCHEMA.ELEMENT_TYPES WHERE OBJECT_SCHEMA = ? AND OBJECT_NAME = ?
+                AND RTRIM(DTD_IDENTIFIER, '_') = ? ORDER BY DTD_IDENTIFIER DESC""";
+
+    /** Returns the columns of a table in their order, including invisible ones. */
+    public static List<TableColumn> of(Connection connection, TableName table) throws SQLException {
+        List<TableColumn> columns = new ArrayList<>();
+        try (PreparedStatement query = connection.prepareStatement(QUERY)) {
+            query.setString(1, table.schema());
+            query.setString(2, table.name());
+            try (ResultSet row = query.executeQuery()) {
+                while (row.next()) {
+                    String type = row.getString(2).toUpperCase(Locale.ROOT);
+                    boolean isIdentity = "YES".equals(row.getString(5));
+                    boolean isComputed = "ALWAYS".equals(row.getString(6));
+                    boolean needsValue = "NO".equals(row.getString(7)) && row.getString(8) == null;
+                    columns.add(new TableColumn(
+                            row.getString(1),
+                            type,
+                            row.getLong(3),
+                            row.getInt(4),
+                            type.equals("ARRAY") ? elementType(connection, table, row.getString(9)) : "",
+                            isIdentity,
+                            isComputed,
+                            needsValue && !isIdentity && !isComputed));
+                }
+            }
+        }
+        return columns;
+    }
+
+    private static String elementType(Connection connection, TableName table, String identifier) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(ELEMENT_QUERY)) {
+            query.setString(1, table.schema());
+            query.setString(2, table.name());
+            query.setString(3, identifier);
+            try (ResultSet row = query.executeQuery()) {
+                return row.next() ? row.getString(1).toUpperCase(Locale.ROOT) : "";
+            }
+        }
+    }
+
+    /** Describes a column that does not exist yet. It has only a name and a type. */
+    public static TableColumn planned(String name, String typeSql) {
+        String type = typeSql.replaceAll("\\(.*\\)", "").replace("VARCHAR", "CHARACTER VARYING");
+        return new TableColumn(name, type, 0, 0, "", false, false, false);
+    }
+
+    public static String sqlList(List<TableColumn> columns) {
+        return columns.stream().map(column -> SqlNames.quoted(column.name)).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,249 @@
+package org.flotilladb.server.cli.transfer.types;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.transfer.format.RowFile;
+import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+
+/**
+ * Reads a whole file before the import writes, so that no later row contradicts a type or a notation. Immutable after
+ * its construction.
+ */
+public final class FileSurvey {
+    /** Leaves room for larger values in later imports. */
+    private static final int USUAL_PRECISION = 38;
+
+    private static final Pattern TOTAL = Pattern.compile("(?i)(grand )?(totals?|sum|summe|gesamt):?");
+
+    private final RowFile file;
+    private final NotationOptions options;
+    private final List<ColumnProfile> profiles = new ArrayList<>();
+    private final List<String> names;
+    private final List<String> notes;
+    private long rows;
+    private SourceRow firstMalformed;
+
+    /**
+     * A type for a new column.
+     *
+     * @param reason why a column whose values look typed is text; otherwise empty
+     */
+    public record ChosenType(String sql, String reason) {}
+
+    public FileSurvey(RowFile file, NotationOptions options) throws IOException {
+        this.file = file;
+        this.options = options;
+        try (RowSource in = file.open()) {
+            SourceRow last = null;
+            for (SourceRow row = in.next(); row != null; row = in.next()) {
+                add(row, in.names().size());
+                last = row;
+            }
+            names = in.names();
+            notes = new ArrayList<>(in.notes());
+            if (last != null
+                    && last.value(0) != null
+                    && TOTAL.matcher(last.value(0)).matches()) {
+                notes.add("Line " + last.line() + " looks like a row of totals. It is imported like the other rows.");
+            }
+        }
+        widen(names.size());
+    }
+
+    private void add(SourceRow row, int columns) {
+        rows++;
+        if (row.problem() != null) {
+            firstMalformed = firstMalformed == null ? row : firstMalformed;
+            return;
+        }
+        widen(columns);
+        for (int i = 0; i < columns; i++) {
+            String value = row.value(i);
+            if (value != null) {
+                profiles.get(i).add(row.line(), value, row.kind(i));
+            }
+        }
+    }
+
+    private void widen(int columns) {
+        while (profiles.size() < columns) {
+            profiles.add(new ColumnProfile());
+        }
+    }
+
+    public RowFile file() {
+        return file;
+    }
+
+    public long rows() {
+        return rows;
+    }
+
+    /** See {@link RowSource#names}. */
+    public List<String> names() {
+        return names;
+    }
+
+    public List<String> notes() {
+        return notes;
+    }
+
+    /** The first row that has a {@link SourceRow#problem}, or null. */
+    public SourceRow firstMalformed() {
+        return firstMalformed;
+    }
+
+    public boolean hasValues(int column) {
+        return profiles.get(column).hasValues();
+    }
+
+    /** The name of a column in messages. */
+    public String label(int column) {
+        return names.get(column) == null ? String.valueOf(column + 1) : SourceRow.shown(names.get(column));
+    }
+
+    /** Whether each column of numbers or dates has such a value as its name, so that the header is probably a row. */
+    public boolean headerLooksLikeRow() {
+        boolean hasTypedName = false;
+        for (int i = 0; i < names.size(); i++) {
+            ColumnProfile.Family family = mostFrequent(profiles.get(i));
+            if (names.get(i) != null && hasValues(i) && family != ColumnProfile.Family.TEXT) {
+                ColumnProfile name = new ColumnProfile();
+                name.add(0, names.get(i), SourceRow.Kind.FIELD);
+                if (name.of(ColumnProfile.Family.TEXT).any()) {
+                    return false;
+                }
+                hasTypedName = true;
+            }
+        }
+        return hasTypedName;
+    }
+
+    // ---- notations --------------------------------------------------------------------------------------------------
+
+    /** Throws if the file does not show the decimal mark of a column. */
+    boolean hasDecimalComma(int column) {
+        ColumnProfile profile = profiles.get(column);
+        NotationVote vote = profile.decimalMark;
+        if (options.decimalMark != null) {
+            return options.decimalMark == NotationOptions.DecimalMark.COMMA;
+        }
+        if (!vote.isUndecided()) {
+            return vote.prefersSecond();
+        }
+        if (!vote.isMixed()) {
+            if (!profile.hasCommaInNumber && !file.suggestsDecimalComma() && !showsDecimalComma()) {
+                return false;
+            }
+            if (showsDecimalPoint() != showsDecimalComma()) {
+                return showsDecimalComma();
+            }
+        }
+        throw ambiguous(column, vote, "a fraction or thousands; add --decimal point or --decimal comma");
+    }
+
+    private boolean showsDecimalPoint() {
+        return profiles.stream().anyMatch(other -> isNumeric(other) && other.decimalMark.onlyFirst.any());
+    }
+
+    private boolean showsDecimalComma() {
+        return profiles.stream()
+                .anyMatch(other -> isNumeric(other) && other.hasCommaInNumber && other.decimalMark.onlySecond.any());
+    }
+
+    /** A text column with a few values like 1,2 says nothing about numbers. */
+    private static boolean isNumeric(ColumnProfile profile) {
+        return mostFrequent(profile) == ColumnProfile.Family.NUMBER && !profile.decimalMark.isMixed();
+    }
+
+    /** Throws if the file does not show the order of day and month in a column. */
+    boolean hasMonthFirst(int column) {
+        NotationVote vote = profiles.get(column).dateOrder;
+        if (options.dateOrder != null) {
+            return options.dateOrder == NotationOptions.DateOrder.MDY;
+        }
+        if (vote.isUndecided()) {
+            throw ambiguous(column, vote, "day/month or month/day; add --date-order dmy or --date-order mdy");
+        }
+        return vote.prefersSecond();
+    }
+
+    private CliException ambiguous(int column, NotationVote vote, String advice) {
+        return new CliException(
+                "column " + label(column) + ": " + vote.ambiguous.example() + ", which may be " + advice);
+    }
+
+    ColumnProfile profile(int column) {
+        return profiles.get(column);
+    }
+
+    // ---- types ------------------------------------------------------------------------------------------------------
+
+    /** Returns a type that holds every value of a column without a loss. */
+    public ChosenType type(int column) {
+        ColumnProfile profile = profiles.get(column);
+        ColumnProfile.Family family = mostFrequent(profile);
+        if (!profile.hasValues() || family == ColumnProfile.Family.TEXT) {
+            return new ChosenType("VARCHAR", "");
+        }
+        ValueTally other = Arrays.stream(ColumnProfile.Family.values())
+                .filter(each -> each != family || each == ColumnProfile.Family.CODE)
+                .map(profile::of)
+                .filter(ValueTally::any)
+                .min(Comparator.comparingLong(ValueTally::firstLine))
+                .orElse(null);
+        if (other != null) {
+            return text(other);
+        }
+        String fraction = profile.hasNanoseconds ? "(9)" : "(6)";
+        return switch (family) {
+            case NUMBER -> numberType(column, profile);
+            case DATE -> dateType(column, profile.hasTimeOfDay ? "TIMESTAMP" + fraction : "DATE");
+            case DATE_WITH_ZONE -> dateType(column, "TIMESTAMP" + fraction + " WITH TIME ZONE");
+            case TIME -> new ChosenType("TIME" + fraction, "");
+            default -> new ChosenType(family.name(), "");
+        };
+    }
+
+    private static ColumnProfile.Family mostFrequent(ColumnProfile profile) {
+        return Arrays.stream(ColumnProfile.Family.values())
+                .max(Comparator.comparingLong(family -> profile.of(family).count()))
+                .orElseThrow();
+    }
+
+    private static ChosenType text(ValueTally cause) {
+        return new ChosenType("VARCHAR", "text, because " + cause.example());
+    }
+
+    private ChosenType dateType(int column, String sql) {
+        NotationVote vote = profiles.get(column).dateOrder;
+        boolean isMonthFirst = vote.isMixed() ? vote.prefersSecond() : hasMonthFirst(column);
+        return options.dateOrder == null && vote.isMixed() ? text(vote.against(isMonthFirst)) : new ChosenType(sql, "");
+    }
+
+    private ChosenType numberType(int column, ColumnProfile profile) {
+        NotationVote vote = profile.decimalMark;
+        if (options.decimalMark == null && vote.isMixed()) {
+            return text(vote.against(vote.prefersSecond()));
+        }
+        boolean hasComma = hasDecimalComma(column);
+        // Without a sign of decimal commas, 192.168.100.200 is not a number.
+        boolean isDoubtful = hasComma && !file.suggestsDecimalComma() && !showsDecimalComma();
+        if (options.decimalMark == null && isDoubtful) {
+            return text(vote.onlySecond);
+        }
+        int scale = profile.fractionDigits[hasComma ? 1 : 0];
+        int precision = profile.integerDigits[hasComma ? 1 : 0] + scale;
+        if (scale == 0 && !profile.exceedsLong) {
+            return new ChosenType("BIGINT", "");
+        }
+        return new ChosenType(
+                precision > USUAL_PRECISION ? "DECFLOAT" : "NUMERIC(" + USUAL_PRECISION + ", " + scale + ")", "");
+    }
+}

@@ -1,0 +1,239 @@
+package org.flotilladb.server.cli.transfer.types;
+
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
+import java.util.HexFormat;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.flotilladb.server.cli.transfer.format.JsonRows;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.table.TableColumn;
+
+/**
+ * Converts the texts of one column of a file for one column of a table. It rejects what the database would round or
+ * truncate. Immutable.
+ */
+public final class ValueConverter {
+    private enum Target {
+        TEXT,
+        INTEGER,
+        DECIMAL,
+        FLOAT,
+        BOOLEAN,
+        DATE,
+        TIME,
+        TIMESTAMP,
+        TIMESTAMP_WITH_ZONE,
+        BINARY,
+        JSON,
+        ARRAY,
+        /** The database converts the text. */
+        OTHER
+    }
+
+    private static final Set<String> TRUE_WORDS = Set.of("true", "t", "yes", "y", "1");
+    private static final Set<String> FALSE_WORDS = Set.of("false", "f", "no", "n", "0");
+    private static final Pattern NOT_FINITE = Pattern.compile("(?i)nan|[+-]?inf(inity)?");
+
+    /** Dates of ISO 8601 that only the database reads: 20240131, and years before 0 or after 9999. */
+    private static final Pattern RARE_ISO_DATE = Pattern.compile("\\d{8}|(-\\d{4,9}|\\+?\\d{5,9})-\\d\\d-\\d\\d.*");
+
+    private final TableColumn column;
+    private final Target target;
+    private final char decimalMark;
+    private final boolean isMonthFirst;
+    private final String notation;
+
+    /** Throws if the values of the file are ambiguous for this type. */
+    public ValueConverter(FileSurvey survey, int field, TableColumn column) {
+        this.column = column;
+        this.target = target(column.type());
+        boolean isNumber = target == Target.INTEGER || target == Target.DECIMAL || target == Target.FLOAT;
+        boolean isDate = target == Target.DATE || target == Target.TIMESTAMP || target == Target.TIMESTAMP_WITH_ZONE;
+        this.decimalMark = isNumber && survey.hasDecimalComma(field) ? ',' : '.';
+        this.isMonthFirst = isDate && survey.hasMonthFirst(field);
+        if (isDate && survey.profile(field).dateOrder.matters()) {
+            this.notation = isMonthFirst ? "month first" : "day first";
+        } else {
+            this.notation =
+                    decimalMark == ',' && survey.profile(field).decimalMark.matters() ? "decimal comma" : "";
+        }
+    }
+
+    private static Target target(String type) {
+        return switch (type) {
+            case "CHARACTER", "CHARACTER VARYING", "CHARACTER LARGE OBJECT", "VARCHAR_IGNORECASE" -> Target.TEXT;
+            case "TINYINT", "SMALLINT", "INTEGER", "BIGINT" -> Target.INTEGER;
+            case "NUMERIC" -> Target.DECIMAL;
+            case "REAL", "DOUBLE PRECISION", "DECFLOAT" -> Target.FLOAT;
+            case "TIMESTAMP WITH TIME ZONE" -> Target.TIMESTAMP_WITH_ZONE;
+            case "BINARY", "BINARY VARYING", "BINARY LARGE OBJECT", "JAVA_OBJECT" -> Target.BINARY;
+            case "BOOLEAN", "DATE", "TIME", "TIMESTAMP", "JSON", "ARRAY" -> Target.valueOf(type);
+            default -> Target.OTHER;
+        };
+    }
+
+    /** Names the notation if it is not the usual one; otherwise empty. */
+    public String notation() {
+        return notation;
+    }
+
+    /** Returns a parameter for the INSERT, or throws {@link InvalidValueException}. */
+    public Object convert(String value, SourceRow.Kind kind) {
+        if (target == Target.TEXT) {
+            if (value.length() > column.precision()) {
+                throw new InvalidValueException(
+                        value, "has " + value.length() + " characters, but the column allows " + column.precision());
+            }
+            return value;
+        }
+        String text = value.strip();
+        return switch (target) {
+            case BINARY -> bytes(text);
+            case JSON -> json(value, kind);
+            case OTHER -> value.isEmpty() && !column.type().equals("ENUM") ? null : value;
+            default -> text.isEmpty() ? null : parse(text, kind == SourceRow.Kind.LITERAL ? '.' : decimalMark);
+        };
+    }
+
+    private Object parse(String text, char mark) {
+        return switch (target) {
+            case INTEGER -> integer(text, mark);
+            case DECIMAL -> decimal(text, mark);
+            case FLOAT -> floating(text, mark);
+            case BOOLEAN -> truth(text);
+            case ARRAY -> array(text);
+            default -> temporal(text);
+        };
+    }
+
+    private static BigDecimal number(String text, char mark) {
+        String plain = NumberText.plain(text, mark);
+        if (plain == null) {
+            boolean hasOtherMark = NumberText.plain(text, mark == '.' ? ',' : '.') != null;
+            throw new InvalidValueException(
+                    text,
+                    "is not a number" + (hasOtherMark ? " with a decimal " + (mark == '.' ? "point" : "comma") : ""));
+        }
+        return new BigDecimal(plain);
+    }
+
+    private Long integer(String text, char mark) {
+        try {
+            long value = NumberText.isSmallInteger(text)
+                    ? Long.parseLong(text)
+                    : number(text, mark).longValueExact();
+            // The precision of these types is their number of bits.
+            long signs = value >> (column.precision() - 1);
+            if (signs == 0 || signs == -1) {
+                return value;
+            }
+        } catch (ArithmeticException e) {
+            // The message below covers fractions, too.
+        }
+        throw new InvalidValueException(text, "is not a whole number in the range of " + column.type());
+    }
+
+    private BigDecimal decimal(String text, char mark) {
+        BigDecimal number = number(text, mark);
+        if (number.scale() > column.scale() && number.stripTrailingZeros().scale() > column.scale()) {
+            throw new InvalidValueException(text, "would be rounded to " + column.scale() + " decimal places");
+        }
+        if (number.signum() != 0 && number.precision() - number.scale() > column.precision() - column.scale()) {
+            throw new InvalidValueException(
+                    text, "is too large for NUMERIC(" + column.precision() + ", " + column.scale() + ")");
+        }
+        return number;
+    }
+
+    private Object floating(String text, char mark) {
+        if (Character.isLetter(text.charAt(text.length() - 1))
+                && NOT_FINITE.matcher(text).matches()) {
+            return text.equalsIgnoreCase("nan")
+                    ? Double.NaN
+                    : text.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+        }
+        BigDecimal number = number(text, mark);
+        if (column.type().equals("DECFLOAT")) {
+            if (number.stripTrailingZeros().precision() > column.precision()) {
+                throw new InvalidValueException(text, "would be rounded to " + column.precision() + " digits");
+            }
+            return number;
+        }
+        double value = column.type().equals("REAL") ? number.floatValue() : number.doubleValue();
+        if (Double.isInfinite(value) || (value == 0 && number.signum() != 0)) {
+            throw new InvalidValueException(text, "is outside the range of " + column.type());
+        }
+        return value;
+    }
+
+    private static Boolean truth(String text) {
+        String word = text.toLowerCase(Locale.ROOT);
+        if (!TRUE_WORDS.contains(word) && !FALSE_WORDS.contains(word)) {
+            throw new InvalidValueException(text, "is neither true nor false");
+        }
+        return TRUE_WORDS.contains(word);
+    }
+
+    private Object temporal(String text) {
+        Temporal value = DateTimeText.parse(text, !isMonthFirst);
+        if (value == null
+                && target != Target.TIME
+                && RARE_ISO_DATE.matcher(text).matches()) {
+            return text;
+        }
+        if (value == null || (value instanceof LocalTime) != (target == Target.TIME)) {
+            String example = target == Target.TIME ? "time like 13:45:00" : "date like 2024-01-31";
+            throw new InvalidValueException(
+                    text, "is not a valid " + example + (notation.isEmpty() ? "" : ", or with the " + notation));
+        }
+        if (value instanceof LocalDate) {
+            return value;
+        }
+        if (value instanceof OffsetDateTime zoned && target != Target.TIMESTAMP_WITH_ZONE) {
+            if (!zoned.getOffset().equals(ZoneOffset.UTC)) {
+                throw new InvalidValueException(text, "has a time zone, which " + column.type() + " cannot store");
+            }
+            value = zoned.toLocalDateTime();
+        }
+        if (target == Target.DATE && value.getLong(ChronoField.NANO_OF_DAY) != 0) {
+            throw new InvalidValueException(text, "has a time of day, which DATE cannot store");
+        }
+        if (value.get(ChronoField.NANO_OF_SECOND) % (int) Math.pow(10, 9 - column.scale()) != 0) {
+            throw new InvalidValueException(text, "would be rounded to " + column.scale() + " decimal places");
+        }
+        return value;
+    }
+
+    private static byte[] bytes(String text) {
+        try {
+            return HexFormat.of().parseHex(text.startsWith("\\x") || text.startsWith("0x") ? text.substring(2) : text);
+        } catch (IllegalArgumentException e) {
+            throw new InvalidValueException(text, "is not a sequence of bytes in hexadecimal digits");
+        }
+    }
+
+    /** H2 parses bytes as JSON, and takes a text as a string of JSON. */
+    private static Object json(String value, SourceRow.Kind kind) {
+        if (kind == SourceRow.Kind.STRING) {
+            return value;
+        }
+        return value.isEmpty() ? null : value.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Object[] array(String text) {
+        boolean hasBytes = target(column.elementType()) == Target.BINARY;
+        Object[] elements = JsonRows.array(text, element -> hasBytes ? bytes(element) : element);
+        if (elements == null) {
+            throw new InvalidValueException(text, "is not an array like [1, 2] or [\"a\", \"b\"]");
+        }
+        return elements;
+    }
+}

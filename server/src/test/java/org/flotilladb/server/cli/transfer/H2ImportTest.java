@@ -1,0 +1,93 @@
+package org.flotilladb.server.cli.transfer;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.flotilladb.server.cli.CapturedMain;
+import org.junit.jupiter.api.Test;
+
+class H2ImportTest extends TransferFixture {
+
+    private Connection h2(String sql) throws SQLException {
+        Connection h2 = DriverManager.getConnection("jdbc:h2:" + directory.resolve("old"), "sa", "");
+        try (Statement statement = h2.createStatement()) {
+            statement.execute(sql);
+        }
+        return h2;
+    }
+
+    @Test
+    void importCopiesDefinitionsAndRowsAndListsTheRest() throws Exception {
+        String query = "SELECT *, hidden FROM shop.item ORDER BY id";
+        List<String> expected;
+        try (Connection h2 = h2("""
+                CREATE SCHEMA shop;
+                CREATE DOMAIN amount AS NUMERIC(8, 2) CHECK (VALUE >= 0);
+                CREATE SEQUENCE tickets START WITH 100;
+                CREATE TABLE shop.item (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, parent INT REFERENCES shop.item,
+                    name VARCHAR UNIQUE, price amount, twice INT AS (id * 2), hidden INT INVISIBLE, text CLOB,
+                    e ENUM('a', 'b'), r ROW(a INT, b DATE), a INT ARRAY);
+                CREATE INDEX by_price ON shop.item (price);
+                INSERT INTO shop.item (name, price, hidden, text, e, r, a)
+                    VALUES ('a', 1.5, 7, REPEAT('x', 9000), 'b', (1, DATE '1500-01-01'), ARRAY[1, NULL]);
+                INSERT INTO shop.item (name) VALUES ('b'), ('c');
+                DELETE FROM shop.item WHERE id = 3;
+                UPDATE shop.item SET parent = 2 WHERE id = 1;
+                CALL NEXT VALUE FOR tickets;
+                CREATE VIEW names AS SELECT name FROM shop.item;
+                CREATE ALIAS reversed FOR 'java.lang.Integer.reverse';
+                CREATE VIEW needs_code AS SELECT reversed(1) AS one;
+                CREATE USER guest PASSWORD 'secret'""")) {
+            expected = rows(h2, query);
+        }
+        Path file = directory.resolve("old.mv.db");
+        byte[] before = Files.readAllBytes(file);
+
+        CapturedMain result = run("import", file);
+
+        assertEquals(3, result.code(), result.toString());
+        assertEquals(3, result.out().split("Left out:\n", -1)[1].lines().count(), result.out());
+        assertContains(result.out(), "CREATE VIEW \"PUBLIC\".\"NEEDS_CODE\"");
+        assertArrayEquals(before, Files.readAllBytes(file));
+        assertEquals(expected, rows(query));
+        assertEquals(List.of("a", "b"), rows("SELECT * FROM names ORDER BY 1"));
+        assertEquals(List.of("101"), rows("VALUES NEXT VALUE FOR tickets"));
+        assertEquals(List.of("4"), rows("SELECT id FROM FINAL TABLE (INSERT INTO shop.item (name) VALUES ('d'))"));
+        assertEquals(
+                List.of("1"), rows("SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES WHERE INDEX_NAME = 'BY_PRICE'"));
+        for (String violation : List.of("(parent) VALUES (99)", "(name) VALUES ('a')", "(price) VALUES (-1)")) {
+            assertThrows(SQLException.class, () -> execute("INSERT INTO shop.item " + violation));
+        }
+        assertEquals(List.of(), rows("SELECT * FROM FLOTILLA_CHECK() WHERE damage"));
+        importFails(file, "table SHOP.ITEM exists in both databases");
+    }
+
+    @Test
+    void sameCommandContinuesWithinATable() throws Exception {
+        h2("""
+                CREATE TABLE a (id INT PRIMARY KEY) AS VALUES 1;
+                CREATE TABLE b (id INT) AS SELECT x FROM SYSTEM_RANGE(1, 4100);
+                ALTER TABLE b ADD CONSTRAINT small CHECK (id < 4050 OR DATABASE_PATH() IS NOT NULL
+                    OR EXISTS (SELECT 1 FROM a WHERE id = 2))""").close();
+        Path file = directory.resolve("old.mv.db");
+        importFails(file, "table B, row 4050");
+        execute("INSERT INTO a VALUES (2)");
+        assertContains(succeeds("import", file).out(), "Continuing job");
+        assertEquals(
+                List.of("4100|4100|2"), rows("SELECT COUNT(*), COUNT(DISTINCT id), (SELECT COUNT(*) FROM a) FROM b"));
+    }
+
+    @Test
+    void fileOfAnOlderVersionGetsAdvice() throws Exception {
+        importFails(file("a.mv.db", "H:2,block:2,blockSize:1000,format:1,version:3\n"), "FROM_1X");
+        importFails(file("b.mv.db", "H:2,block:2,blockSize:1000,format:2,version:3\n"), "H2 2.0 or 2.1");
+    }
+}
