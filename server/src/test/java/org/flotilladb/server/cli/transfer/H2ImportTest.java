@@ -85,6 +85,27 @@ class H2ImportTest extends TransferFixture {
                 List.of("4100|4100|2"), rows("SELECT COUNT(*), COUNT(DISTINCT id), (SELECT COUNT(*) FROM a) FROM b"));
     }
 
+    /** In read-only mode, H2 opens these files without an error and without their tables. */
+    @Test
+    void importNoticesTablesThatNeedSettingsOfTheUrl() throws Exception {
+        for (String name : List.of("lower;DATABASE_TO_LOWER=TRUE", "legacy;MODE=LEGACY")) {
+            try (Connection h2 = DriverManager.getConnection("jdbc:h2:" + directory.resolve(name), "sa", "");
+                    Statement statement = h2.createStatement()) {
+                statement.execute("CREATE TABLE t (id INT PRIMARY KEY) AS VALUES 1");
+                if (name.startsWith("legacy")) {
+                    statement.execute("CREATE TABLE u (id BIGINT DEFAULT SCOPE_IDENTITY())");
+                }
+            }
+        }
+        importFails(directory.resolve("legacy.mv.db"), "H2 cannot load CREATE CACHED TABLE \"PUBLIC\".\"U\"");
+        importFails(directory.resolve("lower.mv.db"), "DATABASE_TO_LOWER=true");
+        url = "jdbc:flotilla:mem:H2ImportInLowerCase;DATABASE_TO_LOWER=TRUE";
+        try (Connection lower = DriverManager.getConnection(url)) {
+            succeeds("import", directory.resolve("lower.mv.db"));
+            assertEquals(List.of("1"), rows(lower, "SELECT id FROM t"));
+        }
+    }
+
     @Test
     void fileOfAnOlderVersionGetsAdvice() throws Exception {
         importFails(file("a.mv.db", "H:2,block:2,blockSize:1000,format:1,version:3\n"), "FROM_1X");

@@ -66,9 +66,14 @@ final class H2Definitions {
     }
 
     private void leaveOut(String sql, String reason) {
+        leftOut.add(head(sql) + ": " + reason);
+    }
+
+    /** Shortens a statement for a message. */
+    static String head(String sql) {
         Matcher head = HEAD.matcher(sql);
         String shown = head.lookingAt() ? head.group().replace(" FORCE", "").replace(" IF NOT EXISTS", "") : sql;
-        leftOut.add(SourceRow.printable(shown.strip()) + ": " + reason);
+        return SourceRow.printable(shown.strip());
     }
 
     /**

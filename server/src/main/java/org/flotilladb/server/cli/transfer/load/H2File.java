@@ -4,8 +4,11 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.factory.SkippedDefinitions;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
@@ -20,7 +23,6 @@ public final class H2File {
 
     private static final int WRONG_USER_OR_PASSWORD = 28000;
     private static final int DATABASE_IN_USE = 90020;
-    private static final int SCHEMA_NOT_FOUND = 90079;
 
     private H2File() {}
 
@@ -44,15 +46,7 @@ public final class H2File {
                 + ";ACCESS_MODE_DATA=r;IFEXISTS=TRUE;TRACE_LEVEL_FILE=0;LAZY_QUERY_EXECUTION=TRUE"
                 + (options.h2Settings == null ? "" : ";" + options.h2Settings);
         try {
-            try {
-                return logIn(url, options);
-            } catch (SQLException e) {
-                if (e.getErrorCode() != SCHEMA_NOT_FOUND) {
-                    throw e;
-                }
-                // H2 needs this setting to read the file, but does not store it there.
-                return logIn(url + ";DATABASE_TO_LOWER=TRUE", options);
-            }
+            return openWhole(url, options);
         } catch (SQLException e) {
             throw new CliException(
                     switch (e.getErrorCode()) {
@@ -64,6 +58,22 @@ public final class H2File {
                     },
                     e);
         }
+    }
+
+    private static Connection openWhole(String url, ImportOptions options) throws SQLException {
+        Connection connection = logIn(url, options);
+        List<String> skipped = SkippedDefinitions.of(connection);
+        if (skipped.isEmpty()) {
+            return connection;
+        }
+        connection.close();
+        // H2 needs this setting to read a file that was created with it, but does not store it there.
+        if (!url.toUpperCase(Locale.ROOT).contains("DATABASE_TO_LOWER")
+                && skipped.stream().anyMatch(sql -> sql.contains("\"public\"."))) {
+            return openWhole(url + ";DATABASE_TO_LOWER=TRUE", options);
+        }
+        throw new CliException("H2 cannot load " + H2Definitions.head(skipped.get(0))
+                + " from the file; add the settings of the application's URL with --h2-settings, such as MODE=MySQL");
     }
 
     private static Connection logIn(String url, ImportOptions options) throws SQLException {

@@ -6,8 +6,8 @@ import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
-import java.util.Arrays;
-import java.util.stream.Stream;
+import java.util.EnumMap;
+import java.util.Map;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 
 /** What all values of one column of a file have in common. Its memory does not depend on the number of rows. */
@@ -33,8 +33,7 @@ final class ColumnProfile {
     /** The first notation begins with the day, the second with the month. */
     final NotationVote dateOrder = new NotationVote();
 
-    private final ValueTally[] families =
-            Stream.generate(ValueTally::new).limit(Family.values().length).toArray(ValueTally[]::new);
+    private final Map<Family, ValueTally> families = new EnumMap<>(Family.class);
 
     /** The longest parts of numbers, for each notation. */
     final int[] integerDigits = new int[2];
@@ -47,11 +46,11 @@ final class ColumnProfile {
     boolean hasNanoseconds;
 
     ValueTally of(Family family) {
-        return families[family.ordinal()];
+        return families.computeIfAbsent(family, missing -> new ValueTally());
     }
 
     boolean hasValues() {
-        return Arrays.stream(families).anyMatch(ValueTally::any);
+        return families.values().stream().anyMatch(ValueTally::any);
     }
 
     void add(long line, String value, SourceRow.Kind kind) {
