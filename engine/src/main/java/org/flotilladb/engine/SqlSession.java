@@ -78,6 +78,9 @@ public interface SqlSession extends AutoCloseable {
     /** Takes backups in the name of the user. */
     DatabaseBackups backups();
 
+    /** Inserts the rows of jobs through this session. */
+    JobInserts jobInserts();
+
     /** Cancels the running statement. Any thread. */
     void cancel();
 

@@ -27,6 +27,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -389,6 +390,13 @@ public final class FlotillaConnection implements Connection {
         if (type == DatabaseBackups.class) {
             return type.cast(session().backups());
         }
+        if (type == JobInserts.class) {
+            JobInserts inserts = (sql, rows, job, checkpoint) -> runExclusively(() -> {
+                session.jobInserts().commit(sql, rows, job, checkpoint);
+                return null;
+            });
+            return type.cast(inserts);
+        }
         return type == DatabaseJobs.class ? type.cast(session.jobs()) : h2().unwrap(type);
     }
 
@@ -397,6 +405,7 @@ public final class FlotillaConnection implements Connection {
         return type.isInstance(this)
                 || type == DatabaseJobs.class
                 || type == DatabaseBackups.class
+                || type == JobInserts.class
                 || h2().isWrapperFor(type);
     }
 

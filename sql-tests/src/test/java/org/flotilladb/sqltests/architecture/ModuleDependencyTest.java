@@ -207,6 +207,8 @@ class ModuleDependencyTest {
                         TESTKIT,
                         "picocli..",
                         "org.jline..",
+                        "de.siegmar.fastcsv..",
+                        "com.fasterxml.jackson.core..",
                         "org.HdrHistogram..",
                         "org.bouncycastle.."))
                 .check(ALL);
@@ -265,6 +267,8 @@ class ModuleDependencyTest {
                                 SLF4J,
                                 "picocli..",
                                 "org.jline..",
+                                "de.siegmar.fastcsv..",
+                                "com.fasterxml.jackson.core..",
                                 "org.HdrHistogram..",
                                 "org.bouncycastle..",
                                 "com.sun.management..")));

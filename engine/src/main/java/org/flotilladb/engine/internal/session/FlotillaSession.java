@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
@@ -447,6 +448,11 @@ public final class FlotillaSession implements SqlSession {
     @Override
     public DatabaseBackups backups() {
         return new SessionBackups(this);
+    }
+
+    @Override
+    public JobInserts jobInserts() {
+        return new JobInsertExecutor(this);
     }
 
     @Override
