@@ -5,6 +5,7 @@ import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -23,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
@@ -263,6 +265,32 @@ class BackupTest {
         try (OwnedJob job = copy.jobs().resume(JobKind.IMPORT, "rows.csv")) {
             assertArrayEquals(new byte[] {42}, job.checkpoint());
         }
+    }
+
+    @Test
+    void schemaChangeContinuesInARestoredDatabaseWithAnotherNumber() throws Exception {
+        run(
+                session,
+                "ALTER TABLE T ADD COLUMN PAD VARCHAR",
+                "INSERT INTO T SELECT X, X, REPEAT('x', 10000) FROM SYSTEM_RANGE(1, 300)");
+        SqlSession other = source.session();
+        AtomicInteger commits = new AtomicInteger();
+        source.cluster.beforeEachCommit(() -> {
+            if (Thread.currentThread().getName().equals("flotilla-job-1") && commits.incrementAndGet() == 2) {
+                assertDoesNotThrow(() -> {
+                    run(other, "DELETE FROM T WHERE ID = 1");
+                    other.backups().take(folder.toString(), false, 2, SILENT);
+                });
+            }
+        });
+        run(session, "ALTER TABLE T ADD COLUMN TWICE INT USING 2 * ID");
+        SqlDatabases.open(target.cluster.process(), "first", Map.of()).close();
+
+        SqlSession copy = restored();
+        // This statement waits for the job.
+        run(copy, "ALTER TABLE T ALTER COLUMN PAD SET DEFAULT ''");
+        check(copy, "SELECT COUNT(*), MIN(TWICE), MAX(TWICE) FROM T", "299,4,600");
+        check(copy, FINDINGS, "");
     }
 
     @Test
