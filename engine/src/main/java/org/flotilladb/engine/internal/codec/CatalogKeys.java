@@ -170,11 +170,6 @@ public final class CatalogKeys {
                 .toList();
     }
 
-    /** The common prefix of the catalog, the counters and the jobs of a database. */
-    public static byte[] metadata(long database) {
-        return new KeyBytes().add(META).addNumber(database).toBytes();
-    }
-
     /** The common prefix of all leases. */
     public static byte[] leases(long database) {
         return meta(database, 'b').toBytes();
