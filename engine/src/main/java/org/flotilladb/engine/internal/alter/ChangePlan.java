@@ -213,7 +213,7 @@ final class ChangePlan implements AutoCloseable {
     /** Throws if a new row violates a new NOT NULL or CHECK constraint. */
     void check(SessionLocal session, Row row) {
         for (Column column : newlyRequired) {
-            if (row.getValue(column.getColumnId()) == ValueNull.INSTANCE) {
+            if (row.getValue(column.getColumnId()).equals(ValueNull.INSTANCE)) {
                 throw DbException.get(ErrorCode.COLUMN_CONTAINS_NULL_VALUES_1, column.getTraceSQL());
             }
         }

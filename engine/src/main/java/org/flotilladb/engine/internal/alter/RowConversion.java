@@ -29,6 +29,8 @@ final class RowConversion {
     }
 
     /**
+     * Creates the conversion from the query of a dry run.
+     *
      * @param filter of H2's query; may be null
      * @return null if a new row depends on other rows of the table
      */

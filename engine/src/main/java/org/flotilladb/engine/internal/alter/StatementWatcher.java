@@ -36,7 +36,7 @@ final class StatementWatcher implements DdlObserver {
     @Override
     public void plans(TableFilter filter) {
         readTables.add(((KeySpaceTable) filter.getTable()).physicalId());
-        if (filter.getTable() == firstLocked && !createdTables.isEmpty()) {
+        if (filter.getTable().equals(firstLocked) && !createdTables.isEmpty()) {
             copyFilters.add(filter);
         }
     }

@@ -59,7 +59,7 @@ record TableShape(
     /** Leaves out the foreign keys of other tables that refer to this one. */
     static Stream<Constraint> ownConstraints(KeySpaceTable table) {
         return StreamSupport.stream(table.getConstraints().spliterator(), false)
-                .filter(constraint -> constraint.getTable() == table);
+                .filter(constraint -> constraint.getTable().equals(table));
     }
 
     /** Returns whether the keys of this shape contain all keys of another one of the same table. */
