@@ -5,9 +5,12 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
@@ -30,6 +33,8 @@ final class CatalogCopy {
     };
     private static final int SQL_COLUMN = 3;
     private static final Pattern CREATE_TABLE = Pattern.compile("CREATE (CACHED|MEMORY) TABLE ");
+    private static final Pattern ADMINISTRATOR =
+            Pattern.compile("CREATE USER (?:IF NOT EXISTS )?(\"(?:[^\"]|\"\")*\") .* ADMIN", Pattern.DOTALL);
     private static final String BEFORE_PARAMETER = "\nWITH \"";
 
     private final long database;
@@ -55,6 +60,21 @@ final class CatalogCopy {
 
     static NavigableMap<byte[], byte[]> withPrefix(NavigableMap<byte[], byte[]> keys, byte[] prefix) {
         return keys.subMap(prefix, true, KeyBytes.after(prefix), false);
+    }
+
+    private Stream<String> definitions() {
+        return withPrefix(CatalogKeys.catalogRows(database)).values().stream()
+                .map(value -> RowCodec.decode(value, SYS_TYPES, null, null)[SQL_COLUMN].getString());
+    }
+
+    /** Returns the name of an administrator. Skips names that need Unicode escapes. */
+    Optional<String> administrator() {
+        return definitions()
+                .map(ADMINISTRATOR::matcher)
+                .filter(Matcher::matches)
+                .map(user ->
+                        user.group(1).substring(1, user.group(1).length() - 1).replace("\"\"", "\""))
+                .findFirst();
     }
 
     /**

@@ -46,16 +46,30 @@ final class DryRun implements AutoCloseable {
 
     /** @param reader reads the catalog */
     DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
+        this(real, reader, state, false);
+    }
+
+    /** Opens a dry run as an administrator. The job's user may have lost its rights, its schema or its account. */
+    static DryRun forUndo(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
+        return new DryRun(real, reader, state, true);
+    }
+
+    private DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state, boolean undoes)
+            throws SQLException {
         this.databaseId = real.id();
         this.catalog = new CatalogCopy(databaseId, reader);
         this.space = new ScratchKeySpace(real.keySpace(), catalog.forDryRun(state.newTable, state.idsAbove));
         this.watcher = new StatementWatcher(state.allowsMainColumn);
-        this.database = real.openOn(space, state.statement.nameSettings());
+        this.database = real.openOn(space, state.statement.urlSettings());
         boolean isOpen = false;
         try {
             database.lobs().cleaner().close();
-            this.session = database.connectAuthenticated(state.statement.user(), Map.of());
-            state.statement.applyTo(h2());
+            String user = state.statement.user();
+            this.session = database.connectAuthenticated(
+                    undoes ? catalog.administrator().orElse(user) : user, Map.of());
+            if (!undoes) {
+                state.statement.applyTo(h2());
+            }
             isOpen = true;
         } finally {
             if (!isOpen) {

@@ -21,14 +21,14 @@ import org.h2.util.TimeZoneProvider;
 /**
  * A DDL statement with the settings of its session, so that every process reads the text in the same way.
  *
- * @param nameSettings the settings of the URL for the letter case of names
+ * @param urlSettings the settings of the URL that affect names and values
  * @param searchPath empty if the session has none
  * @param nonKeywords null if the session has none
  */
 record JobStatement(
         String sql,
         String user,
-        Map<String, String> nameSettings,
+        Map<String, String> urlSettings,
         String mode,
         String nullOrdering,
         String schema,
@@ -39,15 +39,19 @@ record JobStatement(
         boolean truncatesLargeLength) {
 
     /** Other settings of H2 can run code, and any client of the database can write a job. */
-    private static final Set<String> NAME_SETTINGS =
-            Set.of("DATABASE_TO_UPPER", "DATABASE_TO_LOWER", "CASE_INSENSITIVE_IDENTIFIERS");
+    private static final Set<String> KEPT_SETTINGS = Set.of(
+            "DATABASE_TO_UPPER",
+            "DATABASE_TO_LOWER",
+            "CASE_INSENSITIVE_IDENTIFIERS",
+            "DEFAULT_ESCAPE",
+            "ZERO_BASED_ENUMS");
 
     static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {
         String[] searchPath = session.getSchemaSearchPath();
         return new JobStatement(
                 sql,
                 session.getUser().getName(),
-                onlyForNames(database.settings()),
+                onlyKept(database.settings()),
                 session.getMode().getName(),
                 session.getDatabase().getDefaultNullOrdering().name(),
                 session.getCurrentSchemaName(),
@@ -58,9 +62,9 @@ record JobStatement(
                 session.isTruncateLargeLength());
     }
 
-    private static Map<String, String> onlyForNames(Map<String, String> settings) {
+    private static Map<String, String> onlyKept(Map<String, String> settings) {
         Map<String, String> kept = new TreeMap<>(settings);
-        kept.keySet().retainAll(NAME_SETTINGS);
+        kept.keySet().retainAll(KEPT_SETTINGS);
         return kept;
     }
 
@@ -99,8 +103,8 @@ record JobStatement(
 
     void write(RowWriter out) {
         List.of(sql, user).forEach(text -> JobRecord.write(out, text));
-        out.number(nameSettings.size());
-        nameSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
+        out.number(urlSettings.size());
+        urlSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
         List.of(mode, nullOrdering, schema).forEach(text -> JobRecord.write(out, text));
         out.number(searchPath.size());
         searchPath.forEach(name -> JobRecord.write(out, name));
@@ -130,7 +134,7 @@ record JobStatement(
         for (int left = in.count(); left > 0; left--) {
             settings.put(JobRecord.read(in), JobRecord.read(in));
         }
-        return onlyForNames(settings);
+        return onlyKept(settings);
     }
 
     private static BitSet readBits(RowReader in) {

@@ -45,13 +45,24 @@ final class QueryCopy {
     void run(KeyTransaction snapshot) throws SQLException {
         JobStatement statement = batches.state().statement;
         session.setLazyQueryExecution(true);
-        plan.run().evaluate(snapshot, statement.sql(), connection -> {
-            try (Statement query = connection.createStatement();
-                    ResultSet rows = query.executeQuery(statement.query())) {
-                copy(rows.unwrap(JdbcResultSet.class).getResult());
-            }
-            return null;
-        });
+        job.interruptWith(session::cancel);
+        try {
+            plan.run().evaluate(snapshot, statement.sql(), connection -> {
+                try (Statement query = connection.createStatement();
+                        ResultSet rows = query.executeQuery(statement.query())) {
+                    // In lazy mode, H2 would run each subquery again for each row. The outer query remains lazy.
+                    session.setLazyQueryExecution(!plan.run().watcher().hasSubquery());
+                    copy(rows.unwrap(JdbcResultSet.class).getResult());
+                }
+                return null;
+            });
+        } catch (SQLException | DbException e) {
+            // H2 reports each interruption as a cancellation, but a job whose database closes must remain.
+            job.checkRunning();
+            throw e;
+        } finally {
+            job.interruptWith(() -> {});
+        }
         plan.run().returnUnusedValues();
         batches.run((transaction, next, maxKeys) -> {
             next.sequences = plan.run().newSequences();

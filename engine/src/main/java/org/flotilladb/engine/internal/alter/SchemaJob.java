@@ -289,7 +289,7 @@ final class SchemaJob {
     }
 
     private void dropForeignKeys(CatalogEdit edit, ChangeCheckpoint state) throws SQLException {
-        try (DryRun run = new DryRun(database, edit.transaction(), state)) {
+        try (DryRun run = DryRun.forUndo(database, edit.transaction(), state)) {
             Map<Long, TableShape> before = TableShape.ofAll(run);
             List<String> drops = ForeignKeyValidation.find(run, state).stream()
                     .map(each -> "ALTER TABLE " + each.getTable().getSQL(HasSQL.DEFAULT_SQL_FLAGS) + " DROP CONSTRAINT "

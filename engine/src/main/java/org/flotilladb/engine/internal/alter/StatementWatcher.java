@@ -1,12 +1,13 @@
 package org.flotilladb.engine.internal.alter;
 
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.flotilladb.engine.internal.table.DdlObserver;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.table.TableFilter;
+import org.h2.util.HasSQL;
 
 /** Records what H2 does during the statement of a {@link DryRun}. Used by one thread. */
 final class StatementWatcher implements DdlObserver {
@@ -14,8 +15,9 @@ final class StatementWatcher implements DdlObserver {
     private final boolean allowsMainColumn;
     private final Set<Long> createdTables = new TreeSet<>();
     private final Set<Long> readTables = new TreeSet<>();
-    private final Set<TableFilter> copyFilters = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final List<TableFilter> copyFilters = new ArrayList<>();
     private KeySpaceTable firstLocked;
+    private boolean hasSubquery;
 
     StatementWatcher(boolean allowsMainColumn) {
         this.allowsMainColumn = allowsMainColumn;
@@ -35,6 +37,10 @@ final class StatementWatcher implements DdlObserver {
 
     @Override
     public void plans(TableFilter filter) {
+        hasSubquery = hasSubquery
+                || StackWalker.getInstance()
+                        .walk(frames ->
+                                frames.anyMatch(frame -> frame.getClassName().startsWith("org.h2.expression.")));
         readTables.add(((KeySpaceTable) filter.getTable()).physicalId());
         if (filter.getTable().equals(firstLocked) && !createdTables.isEmpty()) {
             copyFilters.add(filter);
@@ -51,6 +57,11 @@ final class StatementWatcher implements DdlObserver {
         return firstLocked == null ? 0 : firstLocked.physicalId();
     }
 
+    /** Returns whether an expression reads a table, also in a view. */
+    boolean hasSubquery() {
+        return hasSubquery;
+    }
+
     Set<Long> createdTables() {
         return createdTables;
     }
@@ -59,8 +70,14 @@ final class StatementWatcher implements DdlObserver {
         return readTables;
     }
 
-    /** Returns the filter of the query with which H2 fills the copy of the table. Null unless there is exactly one. */
+    /** Returns the filter of the query with which H2 fills the copy of the table. Null if another query reads the table. */
     TableFilter copyFilter() {
-        return copyFilters.size() == 1 ? copyFilters.iterator().next() : null;
+        // H2 prepares some queries twice, such as those with LIKE.
+        long queries = copyFilters.stream()
+                .map(filter ->
+                        filter.getSelect() == null ? "" : filter.getSelect().getPlanSQL(HasSQL.DEFAULT_SQL_FLAGS))
+                .distinct()
+                .count();
+        return queries == 1 ? copyFilters.get(copyFilters.size() - 1) : null;
     }
 }

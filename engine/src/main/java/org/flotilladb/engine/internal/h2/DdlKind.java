@@ -58,6 +58,8 @@ public enum DdlKind {
             "ALTER\\s+TABLE\\b|CREATE\\s+((UNIQUE|HASH|NULLS|NOT|ALL|DISTINCT)\\s+)*INDEX\\b",
             Pattern.CASE_INSENSITIVE);
     private static final Pattern PARAMETER_OR_VARIABLE = Pattern.compile("[?@]|(?<![\\w$])\\$\\d");
+    private static final Pattern VALUE_OF_SESSION = Pattern.compile(
+            "\\b(CURRENT\\s+VALUE\\s+FOR|CURRVAL|LASTVAL|LAST_INSERT_ID|SCOPE_IDENTITY)\\b", Pattern.CASE_INSENSITIVE);
     private static final Pattern DYNAMIC = Pattern.compile("(EXECUTE|RUNSCRIPT)\\b", Pattern.CASE_INSENSITIVE);
 
     /**
@@ -120,6 +122,7 @@ public enum DdlKind {
         String code = code(sql);
         return (beginsWith(READS_TABLE, code) || (beginsWith(TABLE, code) && queryOfTable(sql) != null))
                 && !PARAMETER_OR_VARIABLE.matcher(code).find()
+                && !VALUE_OF_SESSION.matcher(code).find()
                 && !StatementTraits.of(sql).changesDataInQuery();
     }
 

@@ -33,6 +33,8 @@ public final class LeasedJob implements OwnedJob {
     /** Why the job must not continue, or null. */
     private volatile KeySpaceException stop;
 
+    private volatile Runnable interruption = () -> {};
+
     LeasedJob(JobRegistry registry, JobStore store, long id, Lease lease) {
         this.registry = registry;
         this.store = store;
@@ -47,7 +49,20 @@ public final class LeasedJob implements OwnedJob {
 
     /** Cancels the job in this process, without a request. */
     public void cancel() {
-        stop = cancelled();
+        stopWith(cancelled());
+    }
+
+    /** Sets what ends work that does not call {@link #checkRunning}. Other threads may run it, also repeatedly. */
+    public void interruptWith(Runnable action) {
+        interruption = action;
+        if (stop != null) {
+            action.run();
+        }
+    }
+
+    private void stopWith(KeySpaceException reason) {
+        stop = reason;
+        interruption.run();
     }
 
     public JobProgress progressNow() {
@@ -152,22 +167,22 @@ public final class LeasedJob implements OwnedJob {
         try {
             store.write(transaction -> {
                 if (owned(transaction).state() == State.CANCELLING) {
-                    stop = cancelled();
+                    stopWith(cancelled());
                 }
                 lease.renew(transaction, meter.now().toBytes());
             });
         } catch (KeySpaceException e) {
             // After other errors, the next renewal may succeed.
             if (e.kind() == KeySpaceException.Kind.REFUSED || e.kind() == KeySpaceException.Kind.CANCELLED) {
-                stop = e;
+                stopWith(e);
             }
         }
     }
 
     /** Makes the next step fail, because the database is closing. */
     void databaseCloses() {
-        stop = new KeySpaceException(
-                KeySpaceException.Kind.CLOSED, "The database was closed before job " + id + " had ended.");
+        stopWith(new KeySpaceException(
+                KeySpaceException.Kind.CLOSED, "The database was closed before job " + id + " had ended."));
     }
 
     // ---- the end ----------------------------------------------------------------------------------------------------
