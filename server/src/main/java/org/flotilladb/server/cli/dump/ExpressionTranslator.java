@@ -237,14 +237,24 @@ final class ExpressionTranslator {
                         + type.sql() + ")";
             }
             case "EXTRACT" -> {
-                return "EXTRACT(" + group.name().text().replaceAll("\\W", "") + " " + all(group) + ")";
+                String field = group.name().text().replaceAll("\\W", "");
+                // PostgreSQL counts Sunday as 0, and H2 as 1.
+                return field.equalsIgnoreCase("DOW")
+                        ? "MOD(EXTRACT(ISO_DAY_OF_WEEK " + all(group) + "), 7)"
+                        : "EXTRACT(" + field + " " + all(group) + ")";
             }
             default -> {
                 List<String> arguments = new ArrayList<>();
                 group.items().forEach(item -> arguments.add(all(item)));
                 String known = knownFunction(name, arguments, in);
                 String written = token.kind() == DumpToken.Kind.WORD ? token.text() : ObjectName.quote(name);
-                return known != null ? known : written + "(" + String.join(", ", arguments) + ")";
+                if (dialect == POSTGRESQL && name.equals("REGEXP_REPLACE")) {
+                    throw new DumpException(token.line(), "regexp_replace has another meaning in Flotilla");
+                }
+                boolean ignoresNulls = dialect == POSTGRESQL && (name.equals("GREATEST") || name.equals("LEAST"));
+                return known != null
+                        ? known
+                        : written + "(" + String.join(", ", arguments) + (ignoresNulls ? ") IGNORE NULLS" : ")");
             }
         }
     }
@@ -266,6 +276,7 @@ final class ExpressionTranslator {
                 "CASE WHEN " + first + " THEN " + arguments.get(1) + " ELSE " + arguments.get(2) + " END";
             case "MD5/1" -> "LOWER(RAWTOHEX(HASH('MD5', " + first + ")))";
             case "LENGTH/1" -> dialect == MYSQL ? "OCTET_LENGTH(" + first + ")" : null;
+            case "LOG/1" -> dialect == MYSQL ? null : "LOG10(" + first + ")";
             case "BTRIM/1" -> "TRIM(" + first + ")";
             case "GENERATE_SERIES/2" -> {
                 after.accept("AS");

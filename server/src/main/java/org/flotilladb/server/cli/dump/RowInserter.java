@@ -106,16 +106,27 @@ final class RowInserter implements AutoCloseable {
         if (shape.columns().isEmpty()) {
             return "INSERT INTO " + table.name.sql() + " DEFAULT VALUES";
         }
-        List<String> names = shape.columns().stream().map(column -> column.name).toList();
+        List<String> names = new ArrayList<>();
+        shape.columns().forEach(column -> names.add(column.name));
+        List<String> values = new ArrayList<>(shape.values());
         boolean merges = shape.replaces()
                 && (table.primaryKey() == null
                         ? table.hasExistingKey
                         : names.containsAll(table.primaryKey().columns()));
+        if (merges) {
+            // REPLACE keeps no value of the old row.
+            for (DumpColumn column : table.columns.values()) {
+                if (!column.computed && column.identity == null && !names.contains(column.name)) {
+                    names.add(column.name);
+                    values.add("DEFAULT");
+                }
+            }
+        }
         boolean overrides = shape.columns().stream().anyMatch(column -> "ALWAYS".equals(column.identity));
         return (merges ? "MERGE INTO " : "INSERT INTO ") + table.name.sql()
                 + names.stream().map(ObjectName::quote).collect(Collectors.joining(", ", " (", ")"))
                 + (overrides && !merges ? " OVERRIDING SYSTEM VALUE" : "")
-                + " VALUES (" + String.join(", ", shape.values()) + ")";
+                + " VALUES (" + String.join(", ", values) + ")";
     }
 
     void flush() {

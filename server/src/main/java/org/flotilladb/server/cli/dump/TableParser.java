@@ -285,6 +285,12 @@ final class TableParser {
                 in.skip();
             }
         }
+        boolean isBigint =
+                sequence.column == null || sequence.column.source.name().equals("bigint");
+        if (isBigint && sequence.increment.signum() < 0) {
+            // With the whole negative range, H2 computes an invalid cache size and then rejects RESTART.
+            options.putIfAbsent("MINVALUE", String.valueOf(-Long.MAX_VALUE));
+        }
         StringBuilder sql = new StringBuilder();
         options.forEach(
                 (option, value) -> sql.append(' ').append(option).append(' ').append(value));

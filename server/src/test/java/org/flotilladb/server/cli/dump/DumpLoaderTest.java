@@ -208,6 +208,52 @@ class DumpLoaderTest {
     }
 
     @Test
+    void generatedColumnsKeepValuesOfPostgres() throws Exception {
+        String report = load("postgresql", """
+                CREATE TABLE t (n integer, missing integer, d date, v text,
+                    a double precision GENERATED ALWAYS AS (log((n)::double precision)) STORED,
+                    b integer GENERATED ALWAYS AS (GREATEST(missing, 3)) STORED,
+                    c integer GENERATED ALWAYS AS (EXTRACT(dow FROM d)) STORED,
+                    e text GENERATED ALWAYS AS (regexp_replace(v, 'a'::text, 'b'::text)) STORED);
+                INSERT INTO t (n, d, v) VALUES (100, '2024-01-07', 'aa');
+                """);
+        assertEquals("2.0|3|0", run("SELECT a, b, c FROM t"));
+        assertTrue(report.contains("regexp_replace has another meaning"), report);
+    }
+
+    @Test
+    void descendingSequencesContinue() throws Exception {
+        load("postgresql", """
+                CREATE SEQUENCE down START WITH -1 INCREMENT BY -1 NO MINVALUE NO MAXVALUE CACHE 1;
+                CREATE TABLE t (id bigint GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME s INCREMENT BY -1));
+                SELECT pg_catalog.setval('down', -5, true);
+                SELECT pg_catalog.setval('s', -7, true);
+                """);
+        run("INSERT INTO t DEFAULT VALUES");
+        assertEquals("-6|-8", run("SELECT NEXT VALUE FOR down, id FROM t"));
+    }
+
+    @Test
+    void replaceKeepsNoValueOfOldRow() throws Exception {
+        load("mysql", """
+                CREATE TABLE t (id int PRIMARY KEY, v int, w int DEFAULT 4, x int, y int AS (v + 1));
+                INSERT INTO t (id, v, w, x) VALUES (1, 1, 9, 9);
+                REPLACE INTO t (id, v) VALUES (1, 5);
+                """);
+        assertEquals("1|5|4|null|6", run("SELECT * FROM t"));
+        load("mysql", "REPLACE INTO t (id, x) VALUES (1, 7);");
+        assertEquals("1|null|4|7|null", run("SELECT * FROM t"));
+    }
+
+    @Test
+    void dumpOfSeveralPostgresDatabasesLoadsNothing() throws Exception {
+        String table = "DROP TABLE IF EXISTS t;\nCREATE TABLE t (v integer);\n";
+        String error = fail("postgresql", "\\connect one\n" + table + "\\connect two\n" + table);
+        assertTrue(error.contains("line 6: the dump has tables of several databases"), error);
+        load("postgresql", "\\connect template1\n\\connect one\n" + table + "\\connect postgres\n");
+    }
+
+    @Test
     void shellNamesDialectOfDump() throws Exception {
         String dump = "PRAGMA foreign_keys=OFF;\n";
         String advice = "dump.sql looks like a dump of SQLite; load it with --dialect sqlite\n";

@@ -23,8 +23,6 @@ public final class DumpReader {
     private static final Set<String> HARMLESS_COMMANDS = Set.of(
             "\\restrict",
             "\\unrestrict",
-            "\\connect",
-            "\\c",
             "\\set",
             "\\unset",
             "\\echo",
@@ -52,6 +50,10 @@ public final class DumpReader {
     private long sizeBytes;
     private long transactionLine;
     private long lockLine;
+    /** The arguments of the last {@code \connect}. */
+    private String database = "";
+    /** The database of the tables so far, or null. */
+    private String filledDatabase;
 
     private enum Rows {
         NONE,
@@ -104,9 +106,22 @@ public final class DumpReader {
             } else if (first.kind() != Kind.DELIMITER) {
                 DumpStatement statement = statement(first);
                 if (!controlsSession(statement.cursor())) {
+                    checkDatabase(statement);
                     return statement;
                 }
             }
+        }
+    }
+
+    /** Tables of two databases may have the same name, and one would replace the other. */
+    private void checkDatabase(DumpStatement statement) {
+        TokenCursor in = statement.cursor();
+        if (statement.hasRows() || in.at("CREATE", "TABLE") || in.at("CREATE", "UNLOGGED")) {
+            if (filledDatabase != null && !filledDatabase.equals(database)) {
+                throw new DumpException(
+                        statement.line(), "the dump has tables of several databases; dump each one with pg_dump");
+            }
+            filledDatabase = database;
         }
     }
 
@@ -123,6 +138,8 @@ public final class DumpReader {
         String[] words = command.text().split("\\s+", 3);
         if (words[0].equals("\\encoding") && words.length > 1) {
             input.encoding(words[1], dialect);
+        } else if (words[0].equals("\\connect") || words[0].equals("\\c")) {
+            database = command.text().substring(words[0].length()).strip();
         } else if (!HARMLESS_COMMANDS.contains(words[0])) {
             throw new DumpException(
                     command.line(),
