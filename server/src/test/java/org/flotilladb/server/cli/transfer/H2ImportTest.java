@@ -71,6 +71,13 @@ class H2ImportTest extends TransferFixture {
     }
 
     @Test
+    void importCopiesSynonyms() throws Exception {
+        h2("CREATE TABLE a (id INT) AS VALUES 1; CREATE SYNONYM other FOR a").close();
+        succeeds("import", directory.resolve("old.mv.db"));
+        assertEquals(List.of("1"), rows("SELECT * FROM other"));
+    }
+
+    @Test
     void sameCommandContinuesWithinATable() throws Exception {
         h2("""
                 CREATE TABLE a (id INT PRIMARY KEY) AS VALUES 1;

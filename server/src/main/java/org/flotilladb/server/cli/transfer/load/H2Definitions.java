@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
+import org.flotilladb.server.cli.transfer.table.TableName;
 
 /** Copies the definitions of an H2 database, and lists those that it leaves out. Used by one thread. */
 final class H2Definitions {
@@ -39,6 +40,19 @@ final class H2Definitions {
                 ResultSet script = statement.executeQuery("SCRIPT NODATA NOPASSWORDS")) {
             while (script.next()) {
                 add(script.getString(1).strip().replaceFirst(";$", ""), ownUser);
+            }
+        }
+        addSynonyms(source);
+    }
+
+    /** H2's script omits them. */
+    private void addSynonyms(Connection source) throws SQLException {
+        try (Statement statement = source.createStatement();
+                ResultSet row = statement.executeQuery("SELECT SYNONYM_SCHEMA, SYNONYM_NAME, SYNONYM_FOR_SCHEMA,"
+                        + " SYNONYM_FOR FROM INFORMATION_SCHEMA.SYNONYMS")) {
+            while (row.next()) {
+                statements.add("CREATE SYNONYM " + new TableName(row.getString(1), row.getString(2)).sql() + " FOR "
+                        + new TableName(row.getString(3), row.getString(4)).sql());
             }
         }
     }
