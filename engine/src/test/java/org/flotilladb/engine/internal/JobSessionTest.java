@@ -16,6 +16,8 @@ import org.flotilladb.engine.memory.MemoryKeySpace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A job evaluates its statement in a session of its own. This must change neither the result nor the ways to end it. */
 @Timeout(60)
@@ -70,6 +72,21 @@ class JobSessionTest {
                         + " WHERE x IN (SELECT n + 0 FROM e)");
         check(session, "SELECT COUNT(*), MAX(y) FROM c", "10010,50105055");
         check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE;DONE");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT x FROM SYSTEM_RANGE(1, 5010) UNION ALL SELECT x FROM SYSTEM_RANGE(5011, 10010)",
+                "SELECT x FROM SYSTEM_RANGE(1, 10500) ORDER BY -x OFFSET 490 ROWS",
+                "SELECT x FROM SYSTEM_RANGE(1, 10500) FETCH FIRST 10010 ROWS ONLY",
+                "WITH w AS (SELECT DISTINCT 1 + x / 2 x FROM SYSTEM_RANGE(0, 20019)) TABLE w -- a comment"
+            })
+    void everyKindOfQueryFillsTheTable(String query) throws SQLException {
+        SqlSession session = sql.session();
+        run(session, "CREATE TABLE c AS " + query);
+        check(session, "SELECT COUNT(*), SUM(x) FROM c", "10010,50105055");
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE");
     }
 
     @Test

@@ -321,6 +321,23 @@ class OnlineChangeTest {
     }
 
     @Test
+    void createTableAsFromViewsOnStateOfTheSessionStartsNoJob() throws SQLException {
+        run(
+                other,
+                "SET @v = 7",
+                "CREATE VIEW variable AS SELECT CAST(@v AS INT) v FROM SYSTEM_RANGE(1, 10010)",
+                "CREATE TABLE c AS TABLE variable");
+        check(other, "SELECT SUM(v) FROM c", "70070");
+        run(
+                owner,
+                "CREATE GLOBAL TEMPORARY TABLE temporary AS SELECT x FROM SYSTEM_RANGE(1, 10010)",
+                "CREATE VIEW passing AS TABLE temporary",
+                "CREATE TABLE d AS TABLE passing");
+        check(owner, "SELECT COUNT(*) FROM d", "10010");
+        assertJobs("");
+    }
+
+    @Test
     void jobUsesTheRightsAndSettingsOfItsSession() throws SQLException {
         run(
                 owner,

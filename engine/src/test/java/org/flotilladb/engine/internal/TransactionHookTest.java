@@ -323,6 +323,7 @@ public class TransactionHookTest {
                 case REFUSED -> "55000";
                 case NOT_AUTHENTICATED -> "28000";
                 case READ_AGAIN -> "40001";
+                case CANCELLED -> "57014";
                 default -> "HY000";
             };
             assertEquals(expected, e.getSQLState(), kind.name());

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.job.JobRecord;
-import org.flotilladb.engine.internal.table.ChangeLog;
 
 /** The stored state of a schema change. Each of its transactions commits a new one. Not thread-safe. */
 final class ChangeCheckpoint {

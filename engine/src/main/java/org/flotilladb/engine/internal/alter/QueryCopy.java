@@ -1,29 +1,29 @@
 package org.flotilladb.engine.internal.alter;
 
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.ErrorCode;
+import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcResultSet;
 import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
+import org.h2.result.ResultTarget;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.Column;
 import org.h2.value.Value;
 
 /** Fills the table of CREATE TABLE AS with the rows of its query, which reads at one timestamp. Used by the thread of the job. */
-final class QueryCopy {
+final class QueryCopy implements ResultTarget {
 
     private final ChangePlan plan;
     private final KeySpaceTable target;
@@ -31,6 +31,9 @@ final class QueryCopy {
     private final LeasedJob job;
     private final RowCopier copier;
     private final SessionLocal session;
+    private final List<Row> pending = new ArrayList<>();
+    private long pendingBytes;
+    private long rowCount;
 
     QueryCopy(FlotillaDatabase database, ChangePlan plan, BatchRunner batches, LeasedJob job) {
         this.plan = plan;
@@ -44,16 +47,12 @@ final class QueryCopy {
     /** @param snapshot has read the catalog of the plan */
     void run(KeyTransaction snapshot) throws SQLException {
         JobStatement statement = batches.state().statement;
-        session.setLazyQueryExecution(true);
+        // Lazy mode keeps the rows of views off the heap, but H2 would run a scalar subquery again for each row.
+        session.setLazyQueryExecution(!plan.run().watcher().hasSubquery());
         job.interruptWith(session::cancel);
         try {
             plan.run().evaluate(snapshot, statement.sql(), connection -> {
-                try (Statement query = connection.createStatement();
-                        ResultSet rows = query.executeQuery(statement.query())) {
-                    // In lazy mode, H2 would run each subquery again for each row. The outer query remains lazy.
-                    session.setLazyQueryExecution(!plan.run().watcher().hasSubquery());
-                    copy(rows.unwrap(JdbcResultSet.class).getResult());
-                }
+                runQuery(statement.query());
                 return null;
             });
         } catch (SQLException | DbException e) {
@@ -70,21 +69,45 @@ final class QueryCopy {
         });
     }
 
-    private void copy(ResultInterface result) throws SQLException {
-        List<Row> pending = new ArrayList<>();
-        long pendingBytes = 0;
-        for (long number = 1; result.next(); number++) {
-            Row row = newRow(result.currentRow(), number);
-            pending.add(row);
-            pendingBytes +=
-                    Stream.of(row.getValueList()).mapToLong(Value::getMemory).sum();
-            if (pending.size() == KeyBatch.MAX_KEYS || pendingBytes >= KeyBatch.MAX_BYTES) {
-                write(pending);
-                pendingBytes = 0;
+    /** Receives the rows one by one, like H2's own CREATE TABLE AS. */
+    private void runQuery(String sql) throws SQLException {
+        // H2 never reuses a subquery that it has met before the statement's first read, see SubqueryResults.
+        CatalogMirror.of(session).state(session).transaction(session);
+        Query query = (Query) session.prepare(sql);
+        session.startStatementWithinTransaction(null);
+        try (ResultInterface rest = query.query(0, this)) {
+            while (rest != null && rest.next()) {
+                addRow(rest.currentRow());
             }
+        } finally {
+            session.endStatement();
         }
         write(pending);
     }
+
+    @Override
+    public void addRow(Value... values) {
+        Row row = newRow(values, ++rowCount);
+        pending.add(row);
+        pendingBytes +=
+                Stream.of(row.getValueList()).mapToLong(Value::getMemory).sum();
+        if (pending.size() == KeyBatch.MAX_KEYS || pendingBytes >= KeyBatch.MAX_BYTES) {
+            try {
+                write(pending);
+            } catch (SQLException e) {
+                throw DbException.convert(e);
+            }
+            pendingBytes = 0;
+        }
+    }
+
+    @Override
+    public long getRowCount() {
+        return rowCount;
+    }
+
+    @Override
+    public void limitsWereApplied() {}
 
     private Row newRow(Value[] values, long number) {
         Row row = target.getTemplateRow();

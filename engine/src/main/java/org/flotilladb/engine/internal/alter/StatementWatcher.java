@@ -4,8 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.flotilladb.engine.internal.table.DdlObserver;
+import org.flotilladb.engine.internal.catalog.DdlObserver;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.h2.table.Table;
 import org.h2.table.TableFilter;
 import org.h2.util.HasSQL;
 
@@ -24,14 +25,14 @@ final class StatementWatcher implements DdlObserver {
     }
 
     @Override
-    public void created(KeySpaceTable table) {
-        createdTables.add(table.physicalId());
+    public void created(Table table) {
+        createdTables.add(((KeySpaceTable) table).physicalId());
     }
 
     @Override
-    public void locks(KeySpaceTable table) {
+    public void locks(Table table) {
         if (firstLocked == null) {
-            firstLocked = table;
+            firstLocked = (KeySpaceTable) table;
         }
     }
 

@@ -2,10 +2,10 @@ package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
 import java.util.Arrays;
+import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.table.ChangeLog;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /** Brings the new rows or index entries up to date with a table that other sessions write. Used by the thread of the job. */

@@ -1,14 +1,17 @@
 package org.flotilladb.engine.internal.catalog;
 
 import java.sql.SQLException;
+import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.DdlKind;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementTraits;
+import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
+import org.h2.table.TableView;
 
 /**
  * A DDL statement that runs, or runs again in another place. H2's tables ask it before they wait or change the catalog.
@@ -20,6 +23,7 @@ public final class DdlStatement {
     /** A statement that has to read or write more rows runs as a job. */
     public static final int MAX_WRITES = 10_000;
 
+    private final SessionLocal h2;
     private final String sql;
     private final DdlKind kind;
     private final WriterWait writerWait;
@@ -43,6 +47,7 @@ public final class DdlStatement {
     private long awaitedJob;
 
     public DdlStatement(AutonomousTransactions transactions, SessionLocal h2, String sql) {
+        this.h2 = h2;
         this.sql = sql;
         boolean restarts = SqlText.contains(sql, "TRUNCATE") && h2.getMode().truncateTableRestartIdentity;
         this.kind = DdlKind.of(sql, !h2.getLocalTempTables().isEmpty());
@@ -50,7 +55,8 @@ public final class DdlStatement {
         this.changes = restarts || (kind != DdlKind.LOCAL && kind != DdlKind.CONDITIONAL);
         this.canBeJob = (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
                 && DdlKind.canBeJob(sql)
-                && h2.getLocalTempTables().stream().noneMatch(table -> SqlText.contains(sql, table.getName()));
+                && h2.getLocalTempTables().stream().noneMatch(table -> SqlText.contains(sql, table.getName()))
+                && !viewsMayReadVariables(h2);
     }
 
     /** Ends a statement before its first change, so that it can run again in another place. */
@@ -179,15 +185,28 @@ public final class DdlStatement {
 
     /** Called for each row that the statement inserts. Ends a CREATE TABLE AS with many rows. */
     public void rowInserted() {
-        // The values that this attempt has taken from sequences would be lost, so such a statement goes on while it
-        // fits.
+
         if (++insertedRows == MAX_WRITES + 1
                 && canBeJob
                 && repeatable
                 && DdlKind.createsTable(sql)
-                && !StatementTraits.of(sql).asksSequences()) {
+                && canBeginAgain()) {
             throw continueAsJob();
         }
+    }
+
+    /** Otherwise the statement goes on while it fits: it would lose values of sequences, or views on temporary tables. */
+    private boolean canBeginAgain() {
+        return !StatementTraits.of(sql).asksSequences()
+                && TemporaryTableCopier.global(h2.getDatabase()).isEmpty();
+    }
+
+    /** A job does not have the variables of the session. */
+    private static boolean viewsMayReadVariables(SessionLocal h2) {
+        return h2.getVariableNames().length > 0
+                && h2.getDatabase().getAllTablesAndViews().stream()
+                        .anyMatch(table -> table instanceof TableView view
+                                && SqlScanner.code(view.getQuerySQL()).contains("@"));
     }
 
     /** Returns what the caller throws to continue the statement as a job. */

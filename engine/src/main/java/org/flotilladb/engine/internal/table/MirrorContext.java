@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.catalog.DdlObserver;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.h2.SavepointPositions;

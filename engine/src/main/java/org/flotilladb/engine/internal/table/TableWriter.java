@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.TableNumbers;

@@ -1,5 +1,6 @@
-package org.flotilladb.engine.internal.table;
+package org.flotilladb.engine.internal.catalog;
 
+import org.h2.table.Table;
 import org.h2.table.TableFilter;
 
 /** Watches what H2 does with the tables of a mirror during a DDL statement. Called by the thread of the statement. */
@@ -8,10 +9,10 @@ public interface DdlObserver {
     DdlObserver NONE = new DdlObserver() {};
 
     /** H2 has created the object of a table. */
-    default void created(KeySpaceTable table) {}
+    default void created(Table table) {}
 
     /** H2 locks a table exclusively. */
-    default void locks(KeySpaceTable table) {}
+    default void locks(Table table) {}
 
     /** H2 plans a query that reads the table of this filter. */
     default void plans(TableFilter filter) {}

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.table;
+package org.flotilladb.engine.internal.catalog;
 
 import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
@@ -38,7 +38,7 @@ public final class ChangeLog {
         this.prefix = CatalogKeys.changeLog(database, table.table(), job);
     }
 
-    long job() {
+    public long job() {
         return job;
     }
 
@@ -52,7 +52,7 @@ public final class ChangeLog {
     }
 
     /** Logs a write. A row is null if it does not exist. */
-    void add(KeyTransaction transaction, Row oldRow, Row newRow) {
+    public void add(KeyTransaction transaction, Row oldRow, Row newRow) {
         if (oldRow != null && newRow != null && oldRow.getKey() != newRow.getKey()) {
             add(transaction, oldRow, null);
             add(transaction, null, newRow);
