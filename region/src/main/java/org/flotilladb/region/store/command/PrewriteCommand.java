@@ -3,6 +3,7 @@ package org.flotilladb.region.store.command;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.KeyError;
@@ -155,11 +156,11 @@ final class PrewriteCommand {
 
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
-        peer.readCache().prefetchNewKeys(keys);
+        BitSet areNew = peer.readCache().prefetchNewKeys(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
-            Pair newest = MvccCommands.newest(data, key);
+            Pair newest = areNew.get(i) ? null : MvccCommands.newest(data, key);
             MvccCommands.Outcome outcome = MvccCommands.outcome(data, key, startTs, newest);
             if (outcome.committed() && !store.failPoints().hit("repeat-is-conflict")) {
                 answer.setOnePhaseCommitTs(outcome.commitTs());

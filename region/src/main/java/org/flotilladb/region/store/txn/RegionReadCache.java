@@ -2,6 +2,7 @@ package org.flotilladb.region.store.txn;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Region;
@@ -207,33 +208,36 @@ public final class RegionReadCache implements KvReader {
      * only in their last byte, so the lookup cannot pass many deletion markers of other keys.
      *
      * @param keys in ascending order
-     */
-    public void prefetchNewKeys(List<LatchedKey> keys) {
+     * @return the positions of the keys that were found to be new. The cache may already have displaced some of them */
+    public BitSet prefetchNewKeys(List<LatchedKey> keys) {
+        BitSet areNew = new BitSet(0);
         for (int from = 0, to = 0; from + MIN_RUN_KEYS <= keys.size(); from = to) {
             byte[] first = keys.get(from).key();
             do {
                 to++;
             } while (to < keys.size() && areAdjacent(first, keys.get(to).key()));
-            if (to - from >= MIN_RUN_KEYS) {
-                prefetchRun(keys.subList(from, to));
+            if (to - from >= MIN_RUN_KEYS && prefetchRun(keys.subList(from, to))) {
+                areNew.set(from, to);
             }
         }
+        return areNew;
     }
 
     private static boolean areAdjacent(byte[] one, byte[] other) {
         return one.length == other.length && Arrays.mismatch(one, other) == one.length - 1;
     }
 
-    private void prefetchRun(List<LatchedKey> run) {
+    private boolean prefetchRun(List<LatchedKey> run) {
         byte[] end = MvccKeys.prefixEnd(MvccKeys.prefix(run.get(run.size() - 1).key()));
         if (data.first(KvStore.Family.WRITE, MvccKeys.prefix(run.get(0).key()), end) != null) {
-            return;
+            return false;
         }
         // Only the loop writes versions, so the result still holds.
         for (LatchedKey each : run) {
             byte[] prefix = MvccKeys.prefix(each.key());
             versions.found(versions.at(prefix, prefix.length), owner, prefix, prefix.length, null);
         }
+        return true;
     }
 
     @Override

@@ -1,11 +1,13 @@
 package org.flotilladb.region.store.txn;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.ref.WeakReference;
+import java.util.BitSet;
 import java.util.stream.IntStream;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.Clock;
@@ -43,10 +45,13 @@ class RegionReadCacheTest {
         RegionReadCache cache = new RegionReadCache(
                 data, new VersionCache(1 << 16), new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
 
-        cache.prefetchNewKeys(IntStream.range(0, 60)
+        BitSet areNew = cache.prefetchNewKeys(IntStream.range(0, 60)
                 .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))
                 .toList());
 
+        assertEquals(
+                IntStream.range(0, 60).filter(i -> i / 20 != 1).boxed().toList(),
+                areNew.stream().boxed().toList());
         assertTrue(cache.isNew(MvccKeys.write(new byte[] {1, 19}, 3)));
         assertFalse(cache.isNew(MvccKeys.write(new byte[] {2, 19}, 3)));
         assertTrue(cache.isNew(MvccKeys.write(new byte[] {3, 0}, 3)));
