@@ -6,10 +6,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NoMajorityException;
 import picocli.CommandLine.Command;
@@ -27,7 +27,6 @@ import picocli.CommandLine.Parameters;
             "Other clients may continue to write. The exit code is 1 if data are wrong."
         })
 final class CheckCommand implements Callable<Integer> {
-    private static final long PROGRESS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
 
     @Parameters(
             index = "0",
@@ -49,7 +48,7 @@ final class CheckCommand implements Callable<Integer> {
             if (table != null) {
                 statement.setString(1, table);
             }
-            Progress.listen(new ProgressPrinter(System.err)::print);
+            Progress.listen(new ProgressPrinter(System.err, System::nanoTime)::print);
             try (ResultSet findings = statement.executeQuery()) {
                 return print(findings, System.out);
             } finally {
@@ -94,24 +93,6 @@ final class CheckCommand implements Callable<Integer> {
     private static void append(StringBuilder line, String what, String value) {
         if (value != null) {
             line.append(what).append(value).append(": ");
-        }
-    }
-
-    /** Prints the progress, but not more often than every few seconds. */
-    private static final class ProgressPrinter {
-        private final PrintStream out;
-        private long printedNs = System.nanoTime();
-
-        ProgressPrinter(PrintStream out) {
-            this.out = out;
-        }
-
-        void print(String text) {
-            long now = System.nanoTime();
-            if (now - printedNs >= PROGRESS_INTERVAL_NS) {
-                printedNs = now;
-                out.println(text);
-            }
         }
     }
 }

@@ -16,7 +16,9 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
@@ -138,6 +140,7 @@ final class ShellCommand implements Callable<Integer> {
         boolean interactive = TerminalDetection.isInteractive();
         SqlRunner runner = new SqlRunner(connection, out, System.err, interactive);
         if (interactive) {
+            Progress.listen(new ProgressPrinter(System.err, System::nanoTime)::print);
             String product = connection.getMetaData().getDriverName();
             new InteractiveShell(
                             runner,
