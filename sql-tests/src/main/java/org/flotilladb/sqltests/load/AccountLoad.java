@@ -21,25 +21,27 @@ public final class AccountLoad {
     static final int CLIENTS = 2;
     static final int PROCESSES = 2;
 
-    /** Each client starts a transaction at this interval. */
-    private static final long INTERVAL_NS = 50_000_000L;
-
     private final String url;
     private final int rows;
+
+    /** Each client starts a transaction at this interval. */
+    private final long intervalNs;
+
     private final AtomicLong commits = new AtomicLong();
     private final AtomicLong retries = new AtomicLong();
     private final AtomicLong mostRetries = new AtomicLong();
     private final AtomicLong longestMs = new AtomicLong();
     private volatile boolean stops;
 
-    private AccountLoad(String url, int rows) {
+    private AccountLoad(String url, int rows, int perSecond) {
+        this.intervalNs = 1_000_000_000L * CLIENTS * PROCESSES / perSecond;
         this.url = url;
         this.rows = rows;
     }
 
-    /** Arguments: the URL, the number of rows, and the number of this process from 0. */
+    /** Arguments: the URL, the number of rows, the number of this process from 0, and the transactions a second of all processes. */
     public static void main(String[] args) throws Exception {
-        AccountLoad load = new AccountLoad(args[0], Integer.parseInt(args[1]));
+        AccountLoad load = new AccountLoad(args[0], Integer.parseInt(args[1]), Integer.parseInt(args[3]));
         List<FutureTask<Void>> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
             int client = Integer.parseInt(args[2]) * CLIENTS + i;
@@ -74,7 +76,7 @@ public final class AccountLoad {
                 retries.addAndGet(failures);
                 mostRetries.accumulateAndGet(failures, Math::max);
                 longestMs.accumulateAndGet(number == 0 ? 0 : tookNs / 1_000_000, Math::max);
-                LockSupport.parkNanos(INTERVAL_NS - tookNs);
+                LockSupport.parkNanos(intervalNs - tookNs);
             }
         }
         return null;

@@ -41,26 +41,29 @@ public final class SchemaChangeScenario {
     private final ClusterProcesses cluster;
     private final String url;
     private final int rows;
+    private final int perSecond;
     private final List<String> problems = new ArrayList<>();
 
-    private SchemaChangeScenario(Path directory, ClusterProcesses cluster, int rows) {
+    private SchemaChangeScenario(Path directory, ClusterProcesses cluster, int rows, int perSecond) {
+        this.perSecond = perSecond;
         this.directory = directory;
         this.cluster = cluster;
         this.url = cluster.url("changes");
         this.rows = rows;
     }
 
-    /** Arguments: an empty directory, the number of nodes, and the number of rows. The exit code is 1 after a problem. */
+    /** Arguments: an empty directory, the numbers of nodes and rows, and the transactions a second of the load. The exit code is 1 after a problem. */
     public static void main(String[] args) throws Exception {
-        List<String> problems = run(Path.of(args[0]), Integer.parseInt(args[1]), Integer.parseInt(args[2]));
+        List<String> problems =
+                run(Path.of(args[0]), Integer.parseInt(args[1]), Integer.parseInt(args[2]), Integer.parseInt(args[3]));
         problems.forEach(System.out::println);
         System.exit(problems.isEmpty() ? 0 : 1);
     }
 
     /** Prints the durations, and returns the problems. */
-    public static List<String> run(Path directory, int nodes, int rows) throws Exception {
+    public static List<String> run(Path directory, int nodes, int rows, int perSecond) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.startLinked(directory, nodes)) {
-            SchemaChangeScenario scenario = new SchemaChangeScenario(directory, cluster, rows);
+            SchemaChangeScenario scenario = new SchemaChangeScenario(directory, cluster, rows, perSecond);
             try (Connection connection = DriverManager.getConnection(scenario.url);
                     Statement sql = connection.createStatement()) {
                 scenario.run(sql);
@@ -130,7 +133,12 @@ public final class SchemaChangeScenario {
     }
 
     private JavaProcess startLoad(int number) throws IOException, InterruptedException {
-        JavaProcess load = start(AccountLoad.class.getName(), url, Integer.toString(rows), Integer.toString(number));
+        JavaProcess load = start(
+                AccountLoad.class.getName(),
+                url,
+                Integer.toString(rows),
+                Integer.toString(number),
+                Integer.toString(perSecond));
         load.awaitOutput("running"::equals, 120_000);
         return load;
     }

@@ -15,6 +15,6 @@ class KilledSchemaChangeTest {
 
     @Test
     void anotherProcessFinishesEachChange(@TempDir Path folder) throws Exception {
-        assertEquals(List.of(), SchemaChangeScenario.run(folder, 1, 12_000));
+        assertEquals(List.of(), SchemaChangeScenario.run(folder, 1, 12_000, 80));
     }
 }
