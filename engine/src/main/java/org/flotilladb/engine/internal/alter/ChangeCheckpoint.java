@@ -11,7 +11,6 @@ import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TableParameter;
-import org.flotilladb.engine.internal.job.JobRecord;
 
 /** The stored state of a schema change. Each of its transactions commits a new one. Not thread-safe. */
 final class ChangeCheckpoint {
@@ -94,12 +93,12 @@ final class ChangeCheckpoint {
         statement.write(out);
         List.of(sourceTable, newTable, idsAbove, allowsMainColumn ? 1L : 0L, rowsDone, queryRuns, highestIndex)
                 .forEach(out::number);
-        JobRecord.write(out, layout);
-        JobRecord.write(out, phase.name());
+        out.text(layout);
+        out.text(phase.name());
         writeKey(out, nextKey);
         write(out, hiddenPrefixes, prefix -> writeKey(out, prefix));
         write(out, sequences, out::block);
-        write(out, foreignKeys, name -> JobRecord.write(out, name));
+        write(out, foreignKeys, out::text);
         return out.toBytes();
     }
 
@@ -117,12 +116,12 @@ final class ChangeCheckpoint {
         state.rowsDone = in.number();
         state.queryRuns = in.number();
         state.highestIndex = in.number();
-        state.layout = JobRecord.read(in);
-        state.phase = Phase.valueOf(JobRecord.read(in));
+        state.layout = in.text();
+        state.phase = Phase.valueOf(in.text());
         state.nextKey = state.readKey(in);
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
         state.sequences = read(in, in::block);
-        state.foreignKeys = read(in, () -> JobRecord.read(in));
+        state.foreignKeys = read(in, in::text);
         return state;
     }
 

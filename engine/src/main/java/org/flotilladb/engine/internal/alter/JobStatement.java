@@ -11,7 +11,6 @@ import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.h2.DdlKind;
-import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
@@ -102,13 +101,13 @@ record JobStatement(
     }
 
     void write(RowWriter out) {
-        List.of(sql, user).forEach(text -> JobRecord.write(out, text));
+        List.of(sql, user).forEach(out::text);
         out.number(urlSettings.size());
-        urlSettings.forEach((name, value) -> List.of(name, value).forEach(text -> JobRecord.write(out, text)));
-        List.of(mode, nullOrdering, schema).forEach(text -> JobRecord.write(out, text));
+        urlSettings.forEach((name, value) -> List.of(name, value).forEach(out::text));
+        List.of(mode, nullOrdering, schema).forEach(out::text);
         out.number(searchPath.size());
-        searchPath.forEach(name -> JobRecord.write(out, name));
-        JobRecord.write(out, timeZone);
+        searchPath.forEach(out::text);
+        out.text(timeZone);
         out.block(nonKeywords == null ? new byte[0] : nonKeywords.toByteArray());
         out.number(variableBinary ? 1 : 0);
         out.number(truncatesLargeLength ? 1 : 0);
@@ -116,14 +115,14 @@ record JobStatement(
 
     static JobStatement read(RowReader in) {
         return new JobStatement(
-                JobRecord.read(in),
-                JobRecord.read(in),
+                in.text(),
+                in.text(),
                 readSettings(in),
-                JobRecord.read(in),
-                JobRecord.read(in),
-                JobRecord.read(in),
-                Stream.generate(() -> JobRecord.read(in)).limit(in.count()).toList(),
-                JobRecord.read(in),
+                in.text(),
+                in.text(),
+                in.text(),
+                Stream.generate(in::text).limit(in.count()).toList(),
+                in.text(),
                 readBits(in),
                 in.number() == 1,
                 in.number() == 1);
@@ -132,7 +131,7 @@ record JobStatement(
     private static Map<String, String> readSettings(RowReader in) {
         Map<String, String> settings = new TreeMap<>();
         for (int left = in.count(); left > 0; left--) {
-            settings.put(JobRecord.read(in), JobRecord.read(in));
+            settings.put(in.text(), in.text());
         }
         return onlyKept(settings);
     }

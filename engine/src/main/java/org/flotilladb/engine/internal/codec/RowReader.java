@@ -104,8 +104,8 @@ public final class RowReader {
         at += length;
     }
 
-    String text() {
-        int length = (int) number();
+    public String text() {
+        int length = count();
         at += length;
         return new String(bytes, at - length, length, StandardCharsets.UTF_8);
     }

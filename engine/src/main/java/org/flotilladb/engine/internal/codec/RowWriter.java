@@ -58,7 +58,7 @@ public final class RowWriter {
         }
     }
 
-    void text(String text) {
+    public void text(String text) {
         block(text.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -16,7 +16,7 @@ public record JobProgress(long process, String phase, long done, long total, lon
     byte[] toBytes() {
         RowWriter out = new RowWriter();
         out.number(process);
-        JobRecord.write(out, phase);
+        out.text(phase);
         out.number(done);
         out.number(total);
         out.number(remainingMs);
@@ -26,6 +26,6 @@ public record JobProgress(long process, String phase, long done, long total, lon
 
     static JobProgress of(byte[] stored) {
         RowReader in = new RowReader(stored);
-        return new JobProgress(in.number(), JobRecord.read(in), in.number(), in.number(), in.number(), in.number());
+        return new JobProgress(in.number(), in.text(), in.number(), in.number(), in.number(), in.number());
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.job;
 
-import java.nio.charset.StandardCharsets;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
@@ -72,14 +71,14 @@ public record JobRecord(
         RowWriter out = new RowWriter();
         out.number(FORMAT);
         out.number(id);
-        write(out, kind);
-        write(out, description);
-        write(out, user);
+        out.text(kind);
+        out.text(description);
+        out.text(user);
         out.number(startedMs);
-        write(out, state.name());
+        out.text(state.name());
         out.number(owner);
         out.number(endedMs);
-        write(out, error);
+        out.text(error);
         out.block(checkpoint);
         return out.toBytes();
     }
@@ -92,22 +91,14 @@ public record JobRecord(
         }
         return new JobRecord(
                 in.number(),
-                read(in),
-                read(in),
-                read(in),
+                in.text(),
+                in.text(),
+                in.text(),
                 in.number(),
-                State.valueOf(read(in)),
+                State.valueOf(in.text()),
                 in.number(),
                 in.number(),
-                read(in),
+                in.text(),
                 in.block());
-    }
-
-    public static void write(RowWriter out, String text) {
-        out.block(text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    public static String read(RowReader in) {
-        return new String(in.block(), StandardCharsets.UTF_8);
     }
 }
