@@ -6,18 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.StoredUser;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
-import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
-import org.h2.value.TypeInfo;
-import org.h2.value.Value;
 
 /**
  * The users of a database at one version of its catalog. Servers check logins with it. They read the rows of the catalog only, and run no
@@ -25,13 +22,6 @@ import org.h2.value.Value;
  */
 public final class DatabaseUsers {
     private static final long LOCK_TIMEOUT_MS = 2000;
-    /** The columns of H2's catalog table. */
-    private static final TypeInfo[] COLUMNS = {
-        TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_VARCHAR
-    };
-
-    private static final int TYPE_COLUMN = 2;
-    private static final int SQL_COLUMN = 3;
 
     private final long database;
     private final byte[] version;
@@ -117,10 +107,7 @@ public final class DatabaseUsers {
             byte[] prefix = CatalogKeys.catalogRows(database);
             KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0);
             while (rows.next()) {
-                Value[] row = RowCodec.decode(rows.value(), COLUMNS, null, null);
-                StoredUser user = row[TYPE_COLUMN].getInt() == DbObject.USER
-                        ? StoredUser.parse(row[SQL_COLUMN].getString())
-                        : null;
+                StoredUser user = StoredUser.of(new CatalogRow(rows.value()));
                 if (user != null) {
                     users.put(user.name(), user);
                 }

@@ -8,19 +8,15 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.codec.TableParameter;
+import org.flotilladb.engine.internal.h2.StoredUser;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.h2.value.TypeInfo;
-import org.h2.value.Value;
-import org.h2.value.ValueVarchar;
 
 /** The metadata keys of a database at one timestamp. Immutable. */
 final class CatalogCopy {
@@ -28,13 +24,7 @@ final class CatalogCopy {
     /** Other DDL statements take the lowest free object ids, so they do not reach those of a job. */
     private static final int ID_MARGIN = 1000;
 
-    private static final TypeInfo[] SYS_TYPES = {
-        TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_VARCHAR
-    };
-    private static final int SQL_COLUMN = 3;
     private static final Pattern CREATE_TABLE = Pattern.compile("CREATE (CACHED|MEMORY) TABLE ");
-    private static final Pattern ADMINISTRATOR =
-            Pattern.compile("CREATE USER (?:IF NOT EXISTS )?(\"(?:[^\"]|\"\")*\") .* ADMIN", Pattern.DOTALL);
     private static final String BEFORE_PARAMETER = "\nWITH \"";
 
     private final long database;
@@ -62,18 +52,12 @@ final class CatalogCopy {
         return keys.subMap(prefix, true, KeyBytes.after(prefix), false);
     }
 
-    private Stream<String> definitions() {
-        return withPrefix(CatalogKeys.catalogRows(database)).values().stream()
-                .map(value -> RowCodec.decode(value, SYS_TYPES, null, null)[SQL_COLUMN].getString());
-    }
-
     /** Returns the name of an administrator. Skips names that need Unicode escapes. */
     Optional<String> administrator() {
-        return definitions()
-                .map(ADMINISTRATOR::matcher)
-                .filter(Matcher::matches)
-                .map(user ->
-                        user.group(1).substring(1, user.group(1).length() - 1).replace("\"\"", "\""))
+        return withPrefix(CatalogKeys.catalogRows(database)).values().stream()
+                .map(value -> StoredUser.of(new CatalogRow(value)))
+                .filter(user -> user != null && user.isAdmin())
+                .map(StoredUser::name)
                 .findFirst();
     }
 
@@ -98,8 +82,8 @@ final class CatalogCopy {
     private Map<byte[], byte[]> changedTables(UnaryOperator<TableParameter> change) {
         NavigableMap<byte[], byte[]> changed = new TreeMap<>(Arrays::compareUnsigned);
         withPrefix(CatalogKeys.catalogRows(database)).forEach((key, value) -> {
-            Value[] row = RowCodec.decode(value, SYS_TYPES, null, null);
-            String sql = row[SQL_COLUMN].getString();
+            CatalogRow row = new CatalogRow(value);
+            String sql = row.sql();
             int at = sql.lastIndexOf(BEFORE_PARAMETER);
             if (at >= 0 && CREATE_TABLE.matcher(sql).lookingAt()) {
                 int start = at + BEFORE_PARAMETER.length();
@@ -107,8 +91,7 @@ final class CatalogCopy {
                 TableParameter before = TableParameter.parse(sql.substring(start, end));
                 TableParameter after = change.apply(before);
                 if (!after.equals(before)) {
-                    row[SQL_COLUMN] = ValueVarchar.get(sql.substring(0, start) + after.text() + sql.substring(end));
-                    changed.put(key, RowCodec.encode(row));
+                    changed.put(key, row.encodeWith(sql.substring(0, start) + after.text() + sql.substring(end)));
                 }
             }
         });

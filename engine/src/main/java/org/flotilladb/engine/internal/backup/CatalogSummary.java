@@ -2,37 +2,27 @@ package org.flotilladb.engine.internal.backup;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.codec.RowCodec;
+import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.h2.StoredUser;
 import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
-import org.h2.value.TypeInfo;
-import org.h2.value.Value;
 
 /** What a restore must know about the catalogs of the backup and of the target. It reads their rows and runs no SQL. Used by one thread. */
 final class CatalogSummary {
-    /** The columns of H2's catalog table. */
-    private static final TypeInfo[] COLUMNS = {
-        TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_INTEGER, TypeInfo.TYPE_VARCHAR
-    };
-
-    private static final int TYPE_COLUMN = 2;
-    private static final int SQL_COLUMN = 3;
 
     private final List<StoredUser> administrators = new ArrayList<>();
     private long users;
     private long objects;
 
     void add(byte[] catalogRow) {
-        Value[] row = RowCodec.decode(catalogRow, COLUMNS, null, null);
-        int type = row[TYPE_COLUMN].getInt();
-        if (type == DbObject.USER) {
+        CatalogRow row = new CatalogRow(catalogRow);
+        if (row.type() == DbObject.USER) {
             users++;
-            StoredUser user = StoredUser.parse(row[SQL_COLUMN].getString());
+            StoredUser user = StoredUser.of(row);
             if (user != null && user.isAdmin()) {
                 administrators.add(user);
             }
-        } else if (type != DbObject.SETTING) {
+        } else if (row.type() != DbObject.SETTING) {
             objects++;
         }
     }

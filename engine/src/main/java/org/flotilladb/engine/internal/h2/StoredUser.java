@@ -2,6 +2,8 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
 import org.h2.util.StringUtils;
 import org.h2.util.Utils;
@@ -16,6 +18,11 @@ public record StoredUser(String name, byte[] salt, byte[] hash, boolean isAdmin)
     private static final Pattern TEXT = Pattern.compile(
             "USER IF NOT EXISTS \"((?:[^\"]|\"\")*)\".* SALT '([0-9a-f]*)' HASH '([0-9a-f]*)'( ADMIN)?$",
             Pattern.DOTALL);
+
+    /** Returns the user that a row of the catalog defines, or null. */
+    public static StoredUser of(CatalogRow row) {
+        return row.type() == DbObject.USER ? parse(row.sql()) : null;
+    }
 
     /**
      * Parses the catalog's statement that creates the user.
