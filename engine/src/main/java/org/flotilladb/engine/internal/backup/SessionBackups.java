@@ -14,8 +14,6 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
-import org.h2.schema.Schema;
-import org.h2.table.Table;
 
 /** Starts backups for the administrators of a database: from the command line, and from SQL. Used by the thread of the session. */
 public final class SessionBackups implements DatabaseBackups {
@@ -74,15 +72,11 @@ public final class SessionBackups implements DatabaseBackups {
     /** Estimates the number of rows and index entries from the planner's statistics. */
     private static long estimateKeys(SessionLocal local) {
         long keys = 0;
-        for (Schema schema : local.getDatabase().getAllSchemasNoMeta()) {
-            for (Table table : schema.getAllTablesAndViews(null)) {
-                if (table instanceof KeySpaceTable) {
-                    long indexes = table.getIndexes().stream()
-                            .filter(EntryIndex.class::isInstance)
-                            .count();
-                    keys += table.getRowCountApproximation(local) * (1 + indexes);
-                }
-            }
+        for (KeySpaceTable table : KeySpaceTable.all(local)) {
+            long indexes = table.getIndexes().stream()
+                    .filter(EntryIndex.class::isInstance)
+                    .count();
+            keys += table.getRowCountApproximation(local) * (1 + indexes);
         }
         return keys;
     }
