@@ -101,16 +101,7 @@ final class BatchRunner {
     }
 
     /** Runs reads at one timestamp. */
-    <T> T read(Reads<T> reads) throws SQLException {
-        KeyTransaction reader = transactions.reader();
-        try {
-            return reads.run(reader);
-        } finally {
-            reader.rollback();
-        }
-    }
-
-    interface Reads<T> {
-        T run(KeyTransaction reader) throws SQLException;
+    <T> T read(AutonomousTransactions.Reads<T, SQLException> reads) throws SQLException {
+        return transactions.read(reads);
     }
 }

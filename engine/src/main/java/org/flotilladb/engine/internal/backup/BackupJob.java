@@ -20,7 +20,6 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * Takes one backup, as a job of the kind BACKUP. An open transaction fixes the timestamp, and holds the safe point until the backup ends.
@@ -146,17 +145,14 @@ final class BackupJob {
     }
 
     private BackupFile.Header write(Path file, BackupChain parent, WorkerThreads workers) throws IOException {
-        KeyTransaction reader = database.transactions().reader();
-        try {
+        return database.transactions().read(reader -> {
             reader.start();
             try (BackupWriter writer =
                     new BackupWriter(file, database.name(), System.currentTimeMillis(), parent, workers)) {
                 copy(new DatabaseSnapshot(reader, database.id()), writer);
                 return writer.header();
             }
-        } finally {
-            reader.rollback();
-        }
+        });
     }
 
     private void copy(KeyCursor keys, BackupWriter writer) throws IOException {

@@ -19,6 +19,11 @@ public final class AutonomousTransactions {
         long run(KeyTransaction transaction);
     }
 
+    /** The reads of one transaction. */
+    public interface Reads<T, E extends Exception> {
+        T run(KeyTransaction reader) throws E;
+    }
+
     private final KeySpace keySpace;
 
     public AutonomousTransactions(KeySpace keySpace) {
@@ -74,6 +79,16 @@ public final class AutonomousTransactions {
             }
             return minimum;
         });
+    }
+
+    /** Runs reads at one timestamp, and ends their transaction. An open one would delay MVCC garbage collection. */
+    public <T, E extends Exception> T read(Reads<T, E> reads) throws E {
+        KeyTransaction reader = reader();
+        try {
+            return reads.run(reader);
+        } finally {
+            reader.rollback();
+        }
     }
 
     /** Begins a transaction whose reads share one timestamp. The caller rolls it back. */

@@ -84,12 +84,7 @@ public final class MirrorVersion {
     }
 
     private List<byte[]> readStored() {
-        KeyTransaction reader = transactions.reader();
-        try {
-            return reader.peekAll(versionAndAnnouncement);
-        } finally {
-            reader.rollback();
-        }
+        return transactions.read(reader -> reader.peekAll(versionAndAnnouncement));
     }
 
     /**

@@ -244,13 +244,8 @@ public final class SchemaChange {
      */
     public static void awaitJob(MirrorVersion mirror) {
         try {
-            KeyTransaction reader = mirror.transactions().reader();
-            byte[] announcement;
-            try {
-                announcement = reader.get(CatalogKeys.announcement(mirror.databaseId()));
-            } finally {
-                reader.rollback();
-            }
+            byte[] key = CatalogKeys.announcement(mirror.databaseId());
+            byte[] announcement = mirror.transactions().read(reader -> reader.get(key));
             if (isByJob(announcement)) {
                 await(mirror, announcement, 0);
             }

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * What all mirrors of a process share for each table of a database: its lock, its row numbers and its statistics. Also
@@ -81,9 +80,6 @@ public final class TableResources {
      * Returns whether the primary key of a table has an index of its own although its values could be the row numbers.
      */
     public boolean isMainColumnRefused(long table) {
-        KeyTransaction reader = transactions.reader();
-        boolean refused = reader.get(CatalogKeys.mainColumnRefused(databaseId, table)) != null;
-        reader.rollback();
-        return refused;
+        return transactions.read(reader -> reader.get(CatalogKeys.mainColumnRefused(databaseId, table))) != null;
     }
 }

@@ -26,12 +26,7 @@ final class JobStore {
     }
 
     <T> T read(Function<KeyTransaction, T> reads) {
-        KeyTransaction reader = transactions.reader();
-        try {
-            return reads.apply(reader);
-        } finally {
-            reader.rollback();
-        }
+        return transactions.read(reads::apply);
     }
 
     /** Commits a transaction, also on a full disk: a job must be able to end there. */

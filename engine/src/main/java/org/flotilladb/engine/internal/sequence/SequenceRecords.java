@@ -9,7 +9,6 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
 
@@ -63,12 +62,7 @@ public final class SequenceRecords {
     List<byte[]> read(List<Sequence> sequences) {
         List<byte[]> keys = new ArrayList<>(sequences.size());
         sequences.forEach(sequence -> keys.add(key(sequence.getId())));
-        KeyTransaction reader = mirror.transactions().reader();
-        try {
-            return reader.getAll(keys);
-        } finally {
-            reader.rollback();
-        }
+        return mirror.transactions().read(reader -> reader.getAll(keys));
     }
 
     /**

@@ -28,7 +28,6 @@ import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.InsertChecks;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
@@ -394,13 +393,8 @@ public final class FlotillaSession implements SqlSession {
     private boolean hasNewerCatalog() {
         try {
             long epochBefore = database.keySpace().catalogEpoch(true);
-            KeyTransaction reader = database.transactions().reader();
-            try {
-                return !mirror().catalogVersion().isCurrent(reader, epochBefore);
-            } finally {
-                // An open transaction would delay MVCC garbage collection.
-                reader.rollback();
-            }
+            return !database.transactions()
+                    .read(reader -> mirror().catalogVersion().isCurrent(reader, epochBefore));
         } catch (KeySpaceException e) {
             return false;
         }

@@ -80,12 +80,7 @@ public final class TextIndexes {
     }
 
     private void load(CompareMode present) {
-        KeyTransaction reader = mirror.transactions().reader();
-        try {
-            rules = TextOrderRecord.of(reader.get(recordKey()));
-        } finally {
-            reader.rollback();
-        }
+        rules = TextOrderRecord.of(mirror.transactions().read(reader -> reader.get(recordKey())));
         order = TextOrder.of(present);
         mode = present;
         loaded = true;
