@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.zip.GZIPOutputStream;
 import org.flotilladb.engine.DatabaseJobs;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
@@ -97,7 +98,7 @@ public final class ExportCommand implements Callable<Integer> {
             connection.setAutoCommit(false);
             try (ResultSet result = statement.executeQuery(sql)) {
                 long rows = export(new ResultExport(result), fieldSeparator);
-                System.err.printf(Locale.ROOT, rows == 1 ? "Exported %,d row.%n" : "Exported %,d rows.%n", rows);
+                System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
             }
             connection.rollback();
         }

@@ -13,6 +13,7 @@ import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -112,7 +113,7 @@ final class ImportJob implements AutoCloseable {
     }
 
     static String rows(long count) {
-        return String.format(Locale.ROOT, count == 1 ? "%,d row" : "%,d rows", count);
+        return Progress.counted(count, "row", "rows");
     }
 
     void finish() {
