@@ -1,2 +1,4 @@
-/** Errors of the command line and their messages, for all commands. Depends on no other package of the command line. */
+/**
+ * Errors, messages and SQL names, for all commands. Depends on no other package of the command line.
+ */
 package org.flotilladb.server.cli.common;

@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.BiPredicate;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpReader;
@@ -228,7 +229,7 @@ public final class DumpLoader {
             sql = "TRUNCATE TABLE" + sql.substring("TRUNCATE".length());
         }
         writer.createViews(line);
-        schema.target.require("SET SCHEMA " + ObjectName.quote(schema.currentSchema()), line);
+        schema.target.require("SET SCHEMA " + SqlNames.quoted(schema.currentSchema()), line);
         if (in.at("SELECT") || in.at("WITH") || in.at("VALUES")) {
             return queries.test(sql, where(line));
         }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
@@ -127,7 +128,7 @@ final class ExpressionTranslator {
         if (!in.accept("::")) {
             // SQLite accepts a string as an alias.
             boolean alias = dialect != POSTGRESQL && in.peek(-2).is("AS");
-            return alias ? ObjectName.quote(schema.name(token)) : ColumnType.toSql(value.text());
+            return alias ? SqlNames.quoted(schema.name(token)) : ColumnType.toSql(value.text());
         }
         ColumnType type = schema.types.read(in).candidates().get(0);
         String sql = type.literal(value, dialect);
@@ -172,13 +173,13 @@ final class ExpressionTranslator {
             // A table may have the name of its database.
             boolean isSchema = schema.isMainSchema(schema.spelling(token))
                     && (in.peek(2).is(".") || isRelation(schema.name(in.peek(1))));
-            return ObjectName.quote(isSchema ? schema.target.defaultSchema() : schema.name(token));
+            return SqlNames.quoted(isSchema ? schema.target.defaultSchema() : schema.name(token));
         }
         if (valueColumn != null && token.is("VALUE")) {
-            return ObjectName.quote(valueColumn);
+            return SqlNames.quoted(valueColumn);
         }
         if (token.kind() == DumpToken.Kind.NAME || qualified) {
-            return ObjectName.quote(schema.name(token));
+            return SqlNames.quoted(schema.name(token));
         }
         if (in.at("(")) {
             return function(token, in);
@@ -196,7 +197,7 @@ final class ExpressionTranslator {
             return "";
         }
         boolean isName = token.isIn(H2_KEYWORDS) || (dialect != POSTGRESQL && token.is("USER"));
-        return isName ? ObjectName.quote(schema.name(token)) : token.text();
+        return isName ? SqlNames.quoted(schema.name(token)) : token.text();
     }
 
     private boolean isRelation(String name) {
@@ -247,7 +248,7 @@ final class ExpressionTranslator {
                 List<String> arguments = new ArrayList<>();
                 group.items().forEach(item -> arguments.add(all(item)));
                 String known = knownFunction(name, arguments, in);
-                String written = token.kind() == DumpToken.Kind.WORD ? token.text() : ObjectName.quote(name);
+                String written = token.kind() == DumpToken.Kind.WORD ? token.text() : SqlNames.quoted(name);
                 if (dialect == POSTGRESQL && name.equals("REGEXP_REPLACE")) {
                     throw new DumpException(token.line(), "regexp_replace has another meaning in Flotilla");
                 }
@@ -280,7 +281,7 @@ final class ExpressionTranslator {
             case "BTRIM/1" -> "TRIM(" + first + ")";
             case "GENERATE_SERIES/2" -> {
                 after.accept("AS");
-                String alias = ObjectName.quote(schema.name(after.name()));
+                String alias = SqlNames.quoted(schema.name(after.name()));
                 yield "SYSTEM_RANGE(" + first + ", " + arguments.get(1) + ") " + alias
                         + (after.at("(") ? "" : "(" + alias + ")");
             }

@@ -1,14 +1,12 @@
 package org.flotilladb.server.cli.dump;
 
+import org.flotilladb.server.cli.common.SqlNames;
+
 /** The name of a table, view or sequence as the target database stores it. */
 record ObjectName(String schema, String name) {
 
-    static String quote(String name) {
-        return '"' + name.replace("\"", "\"\"") + '"';
-    }
-
     String sql() {
-        return quote(schema) + "." + quote(name);
+        return SqlNames.quoted(schema) + "." + SqlNames.quoted(name);
     }
 
     /** The name in messages. */

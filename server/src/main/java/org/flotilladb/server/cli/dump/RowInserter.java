@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
 
@@ -124,7 +125,7 @@ final class RowInserter implements AutoCloseable {
         }
         boolean overrides = shape.columns().stream().anyMatch(column -> "ALWAYS".equals(column.identity));
         return (merges ? "MERGE INTO " : "INSERT INTO ") + table.name.sql()
-                + names.stream().map(ObjectName::quote).collect(Collectors.joining(", ", " (", ")"))
+                + names.stream().map(SqlNames::quoted).collect(Collectors.joining(", ", " (", ")"))
                 + (overrides && !merges ? " OVERRIDING SYSTEM VALUE" : "")
                 + " VALUES (" + String.join(", ", values) + ")";
     }

@@ -1,6 +1,6 @@
 package org.flotilladb.server.cli.dump;
 
-import static org.flotilladb.server.cli.dump.ObjectName.quote;
+import static org.flotilladb.server.cli.common.SqlNames.quoted;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.DumpSchema.DumpView;
 import org.flotilladb.server.cli.dump.DumpTable.ForeignKey;
 import org.flotilladb.server.cli.dump.DumpTable.KeyKind;
@@ -52,7 +53,7 @@ final class SchemaWriter {
         schema.views.forEach((name, view) -> schemas.putIfAbsent(name.schema(), view.line()));
         schema.sequences.forEach((name, sequence) -> schemas.putIfAbsent(name.schema(), sequence.line));
         schemas.remove(target.defaultSchema());
-        schemas.forEach((name, line) -> target.require("CREATE SCHEMA IF NOT EXISTS " + quote(name), line));
+        schemas.forEach((name, line) -> target.require("CREATE SCHEMA IF NOT EXISTS " + quoted(name), line));
         schema.sequences.forEach((name, sequence) -> {
             if (sequence.column == null && sequence.options != null) {
                 target.require("CREATE SEQUENCE " + name.sql() + sequence.options, sequence.line);
@@ -152,7 +153,7 @@ final class SchemaWriter {
         String what = table.name + "." + column.name;
         reportType(column, what);
         StringBuilder sql =
-                new StringBuilder(quote(column.name) + " " + column.type().sql());
+                new StringBuilder(quoted(column.name) + " " + column.type().sql());
         boolean notNull = column.notNull && column.zeroDateCount == 0;
         if (column.identity != null && column.type().family() != ColumnType.Family.INTEGER) {
             report.leftOut(column.line, "the automatic numbers of " + what);
@@ -229,7 +230,7 @@ final class SchemaWriter {
             return null;
         }
         String row = table.columns.values().stream()
-                .map(each -> "CAST(NULL AS " + each.type().sql() + ") " + quote(each.name))
+                .map(each -> "CAST(NULL AS " + each.type().sql() + ") " + quoted(each.name))
                 .collect(Collectors.joining(", "));
         // A query without rows takes no value from a sequence.
         String trial = "SELECT CAST((" + sql + ") AS " + column.type().sql() + ") FROM (SELECT " + row + ")"
@@ -289,11 +290,11 @@ final class SchemaWriter {
     }
 
     private static String constraint(String name) {
-        return name == null ? "" : "CONSTRAINT " + quote(name) + " ";
+        return name == null ? "" : "CONSTRAINT " + quoted(name) + " ";
     }
 
     private static String list(List<String> columns) {
-        return columns.stream().map(ObjectName::quote).collect(Collectors.joining(", ", "(", ")"));
+        return columns.stream().map(SqlNames::quoted).collect(Collectors.joining(", ", "(", ")"));
     }
 
     private static String describe(String kind, String name, DumpTable table) {
@@ -337,7 +338,8 @@ final class SchemaWriter {
             }
             BigInteger next = column.nextValue;
             if (!column.identityOptions.matches(".*(INCREMENT BY -|CYCLE).*")) {
-                String max = target.query("SELECT MAX(" + quote(column.name) + ") FROM " + table.name.sql(), table.line)
+                String max = target.query(
+                                "SELECT MAX(" + quoted(column.name) + ") FROM " + table.name.sql(), table.line)
                         .get(0)[0];
                 BigInteger afterRows = max == null
                         ? BigInteger.ZERO
@@ -347,7 +349,7 @@ final class SchemaWriter {
                 }
             }
             if (next != null) {
-                String sql = "ALTER TABLE " + table.name.sql() + " ALTER COLUMN " + quote(column.name)
+                String sql = "ALTER TABLE " + table.name.sql() + " ALTER COLUMN " + quoted(column.name)
                         + " RESTART WITH " + next;
                 succeeded(
                         target.attempt(sql, column.line),
@@ -422,12 +424,12 @@ final class SchemaWriter {
         String query = translate(view.query(), view.scope(), null, view.line(), what);
         if (query != null) {
             String columns = view.columns().isEmpty() ? "" : " " + list(view.columns());
-            target.require("SET SCHEMA " + quote(view.scope()), view.line());
+            target.require("SET SCHEMA " + quoted(view.scope()), view.line());
             succeeded(
                     target.attempt("CREATE VIEW " + view.name().sql() + columns + " AS " + query, view.line()),
                     view.line(),
                     what);
-            target.require("SET SCHEMA " + quote(target.defaultSchema()), view.line());
+            target.require("SET SCHEMA " + quoted(target.defaultSchema()), view.line());
         }
     }
 }

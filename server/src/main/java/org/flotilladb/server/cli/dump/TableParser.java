@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.DumpSchema.DumpSequence;
 import org.flotilladb.server.cli.dump.DumpTable.ForeignKey;
 import org.flotilladb.server.cli.dump.DumpTable.KeyKind;
@@ -185,7 +186,7 @@ final class TableParser {
 
     private void columnOptions(DumpTable table, DumpColumn column, TokenCursor in, boolean ofDomain) {
         List<String> own = List.of(column.name);
-        String ownSql = ObjectName.quote(column.name);
+        String ownSql = SqlNames.quoted(column.name);
         while (!in.atEnd()) {
             long line = in.line();
             String name = in.accept("CONSTRAINT") ? schema.name(in.name()) : null;
@@ -394,7 +395,7 @@ final class TableParser {
             }
             String column = table.column(schema.name(first), line).name;
             columns.add(column);
-            ordered.add(ObjectName.quote(column) + direction(item, kind, what));
+            ordered.add(SqlNames.quoted(column) + direction(item, kind, what));
         }
         TokenCursor rest = new TokenCursor(in.rest(), line);
         boolean distinct = nullsDistinct && !rest.skipPast("NULLS", "NOT", "DISTINCT");

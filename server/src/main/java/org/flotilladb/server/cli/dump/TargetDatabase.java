@@ -2,7 +2,6 @@ package org.flotilladb.server.cli.dump;
 
 import java.math.BigInteger;
 import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
@@ -11,10 +10,10 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
@@ -28,15 +27,12 @@ final class TargetDatabase {
     private static final Pattern FAILURE = Pattern.compile("900(28|31|40|67|96|97|98)|901(08|21)");
 
     private final Connection connection;
-    private final boolean upperCase;
-    private final boolean lowerCase;
+    private final SqlNames names;
     private final String defaultSchema;
 
     TargetDatabase(Connection connection) throws SQLException {
         this.connection = connection;
-        DatabaseMetaData metaData = connection.getMetaData();
-        upperCase = metaData.storesUpperCaseIdentifiers();
-        lowerCase = metaData.storesLowerCaseIdentifiers();
+        names = new SqlNames(connection);
         defaultSchema = connection.getSchema();
         connection.setAutoCommit(true);
     }
@@ -51,10 +47,7 @@ final class TargetDatabase {
 
     /** Returns the spelling that a query finds without quotes. A name that always needs quotes stays as it is. */
     String fold(String name) {
-        if (!(upperCase || lowerCase) || !PLAIN_NAME.matcher(name).matches()) {
-            return name;
-        }
-        return upperCase ? name.toUpperCase(Locale.ROOT) : name.toLowerCase(Locale.ROOT);
+        return PLAIN_NAME.matcher(name).matches() ? names.folded(name) : name;
     }
 
     /** Runs a statement that the load needs, and returns its update count. */

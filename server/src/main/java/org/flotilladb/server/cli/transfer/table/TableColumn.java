@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.flotilladb.server.cli.common.SqlNames;
 
 /**
  * A column as INFORMATION_SCHEMA describes it.

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.common.UsageException;
 
 /** The name of a table as the database stores it. */

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli.transfer.table;
+package org.flotilladb.server.cli.common;
 
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -25,7 +25,7 @@ public final class SqlNames {
     }
 
     /** Returns the name as the database stores it if a statement has it without quotes. */
-    String folded(String name) {
+    public String folded(String name) {
         return foldsToUpper ? name.toUpperCase(Locale.ROOT) : foldsToLower ? name.toLowerCase(Locale.ROOT) : name;
     }
 
