@@ -8,6 +8,7 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.flotilladb.raft.ConfState;
 import org.flotilladb.raft.HardState;
 import org.flotilladb.raft.Message;
@@ -212,14 +213,33 @@ public final class RaftSimulation {
      * must stop it.
      */
     private void stopRemovedPeers() {
-        SimPeer newest = peers.values().stream()
-                .max(Comparator.comparingLong(peer -> peer.applied))
-                .orElseThrow();
-        for (SimPeer peer : peers.values()) {
-            if (!newest.members().contains(peer.id)) {
-                peer.up = false;
-            }
+        removedPeers().forEach(peer -> peer.up = false);
+    }
+
+    /**
+     * Keeps removed peers from disrupting the next span. They are not stopped yet, because an uncommitted change can add
+     * them again. They stay connected while a voter has not applied the removal, because that voter can need their vote.
+     */
+    private void isolateRemovedPeers() {
+        ConfState members = newestMembers();
+        if (Stream.concat(members.voters().stream(), members.votersOutgoing().stream())
+                .allMatch(id -> peers.get(id).members().equals(members))) {
+            removedPeers().forEach(peer -> faults.isolate(peer, CALM_SPAN_NS));
         }
+    }
+
+    private List<SimPeer> removedPeers() {
+        ConfState members = newestMembers();
+        return peers.values().stream()
+                .filter(peer -> !members.contains(peer.id))
+                .toList();
+    }
+
+    private ConfState newestMembers() {
+        return peers.values().stream()
+                .max(Comparator.comparingLong(peer -> peer.applied))
+                .orElseThrow()
+                .members();
     }
 
     private void runSpan() {
@@ -230,6 +250,9 @@ public final class RaftSimulation {
 
     private void runUntil(BooleanSupplier reached, String otherwise) {
         for (int span = 0; span < MAX_CALM_SPANS; span++) {
+            if (!preVote) {
+                isolateRemovedPeers();
+            }
             runSpan();
             if (reached.getAsBoolean()) {
                 return;

@@ -62,6 +62,12 @@ class RaftSimulationTest {
         assertEquals(SEEDS, counted, "seeds with at least " + MIN_ELECTIONS + " elections");
     }
 
+    /** In this seed, a removed voter raises its term without pre-vote, and a learner passes the term to each leader. */
+    @Test
+    void groupWithoutPreVoteProgressesOnceRemovedPeersAreIsolated() {
+        run(8_430_150, SeededBug.NONE, 100_000);
+    }
+
     /** The given seed, or one that depends on the commit, or 1 without a commit. */
     private static long firstSeed() {
         Long given = Long.getLong("flotilla.seed");
@@ -126,7 +132,8 @@ class RaftSimulationTest {
         } catch (RuntimeException e) {
             throw new AssertionError(
                     "seed " + seed + ": " + e.getMessage() + " after " + simulation.summary()
-                            + "\n  again: mvn -pl raft -am test -Dtest=SimulationTest -Dflotilla.seed=" + seed
+                            + "\n  again: mvn -pl raft test -Dtest='RaftSimulationTest#invariantsHold'"
+                            + " -Dflotilla.seed=" + seed
                             + " -Dflotilla.seeds=1 -Dflotilla.events=" + events,
                     e);
         }

@@ -86,7 +86,11 @@ final class SimFaults {
     }
 
     void isolate(SimPeer victim) {
-        long until = sim.now + sim.random.between(100 * RaftSimulation.MS, 3000 * RaftSimulation.MS);
+        isolate(victim, sim.random.between(100 * RaftSimulation.MS, 3000 * RaftSimulation.MS));
+    }
+
+    void isolate(SimPeer victim, long durationNs) {
+        long until = sim.now + durationNs;
         for (long other : sim.ids) {
             cut.put(other * 100 + victim.id, until);
             cut.put(victim.id * 100 + other, until);
