@@ -236,6 +236,17 @@ class CheckTest {
     }
 
     @Test
+    void checkDoesNotRoundAValueToFindItsParent() throws SQLException {
+        run(
+                session,
+                "CREATE TABLE P(A INT PRIMARY KEY) AS VALUES 1",
+                "CREATE TABLE C(ID INT PRIMARY KEY, A NUMERIC(3, 1) REFERENCES P)",
+                "SET REFERENTIAL_INTEGRITY FALSE",
+                "INSERT INTO C VALUES (1, 1.0), (2, 1.2)");
+        check(session, FOUND, "PARENT_MISSING,PUBLIC.C,null,2");
+    }
+
+    @Test
     void checkReportsUnreadableRowsOnce() throws SQLException {
         KeySpaceTable ports = table("PORTS");
         KeySpaceTable ships = table("SHIPS");

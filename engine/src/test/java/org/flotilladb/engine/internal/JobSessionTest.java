@@ -5,6 +5,7 @@ import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.Map;
@@ -106,23 +107,7 @@ class JobSessionTest {
                 LARGE_TABLE,
                 "CREATE TABLE parent(id INT PRIMARY KEY) AS SELECT id FROM t WHERE id < 120",
                 "CREATE USER ann PASSWORD 'a' ADMIN");
-        MemoryKeySpace keys = sql.cluster.process();
-        AtomicBoolean isActing = new AtomicBoolean();
-        sql.cluster.beforeEachCommit(() -> {
-            if (Thread.currentThread().getName().equals("flotilla-job-1")
-                    && keys.locksHeld() == 0
-                    && isActing.compareAndSet(false, true)) {
-                try {
-                    if (query(admin, FOREIGN_KEYS).equals("1")) {
-                        run(admin, "ALTER USER ann ADMIN FALSE");
-                    } else {
-                        isActing.set(false);
-                    }
-                } catch (SQLException e) {
-                    throw new IllegalStateException(e);
-                }
-            }
-        });
+        duringValidation(admin, "ALTER USER ann ADMIN FALSE");
         try (SqlSession ann = sql.process().connect("ann", "a".toCharArray(), Map.of())) {
             assertEquals(
                     "23506",
@@ -132,5 +117,46 @@ class JobSessionTest {
         check(admin, "SELECT IS_ADMIN FROM INFORMATION_SCHEMA.USERS WHERE USER_NAME = 'ANN'", "FALSE");
         check(admin, FOREIGN_KEYS, "0");
         check(admin, "SELECT STATE FROM FLOTILLA.JOBS", "FAILED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALTER TABLE t RENAME CONSTRAINT first_name TO second_name",
+                "ALTER TABLE parent ADD note VARCHAR"
+            })
+    void foreignKeyIsValidatedAfterAnotherStatementHasRedefinedIt(String statement) throws SQLException {
+        SqlSession session = sql.session();
+        SqlSession other = sql.session();
+        run(session, LARGE_TABLE, "CREATE TABLE parent(id INT PRIMARY KEY) AS SELECT id FROM t WHERE id < 120");
+        AtomicBoolean hasRun = duringValidation(other, statement);
+        assertEquals(
+                "23506",
+                fails(session, "ALTER TABLE t ADD CONSTRAINT first_name FOREIGN KEY (id) REFERENCES parent")
+                        .getSQLState());
+        assertTrue(hasRun.get());
+        check(session, FOREIGN_KEYS, "0");
+    }
+
+    /** Runs a statement once, between two transactions of the first job, after its foreign key has become visible. */
+    private AtomicBoolean duringValidation(SqlSession session, String statement) {
+        MemoryKeySpace keys = sql.cluster.process();
+        AtomicBoolean isActing = new AtomicBoolean();
+        sql.cluster.beforeEachCommit(() -> {
+            if (Thread.currentThread().getName().equals("flotilla-job-1")
+                    && keys.locksHeld() == 0
+                    && isActing.compareAndSet(false, true)) {
+                try {
+                    if (query(session, FOREIGN_KEYS).equals("1")) {
+                        run(session, statement);
+                    } else {
+                        isActing.set(false);
+                    }
+                } catch (SQLException e) {
+                    throw new IllegalStateException(e);
+                }
+            }
+        });
+        return isActing;
     }
 }

@@ -11,6 +11,8 @@ import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TableParameter;
+import org.h2.constraint.Constraint;
+import org.h2.util.HasSQL;
 
 /** The stored state of a schema change. Each of its transactions commits a new one. Not thread-safe. */
 final class ChangeCheckpoint {
@@ -25,6 +27,22 @@ final class ChangeCheckpoint {
         CATCH_UP,
         /** The new catalog is committed. The job checks the existing rows against its new foreign keys. */
         VALIDATE
+    }
+
+    /**
+     * Identifies a foreign key during other DDL statements. A new name keeps its id, and a copy of its table or parent keeps its name.
+     *
+     * @param name with the schema
+     */
+    record ForeignKey(String name, long id) {
+        static ForeignKey of(Constraint constraint) {
+            return new ForeignKey(constraint.getSQL(HasSQL.DEFAULT_SQL_FLAGS), constraint.getId());
+        }
+
+        boolean matches(Constraint constraint) {
+            ForeignKey other = of(constraint);
+            return name.equals(other.name) || id == other.id;
+        }
     }
 
     /** The stored keys omit it, because a restored database may have another number. */
@@ -65,8 +83,8 @@ final class ChangeCheckpoint {
     /** The records of the sequences that the statement creates. They are in no key before the end. */
     List<byte[]> sequences = List.of();
 
-    /** The names of the foreign keys to validate. */
-    List<String> foreignKeys = List.of();
+    /** The foreign keys to validate. */
+    List<ForeignKey> foreignKeys = List.of();
 
     ChangeCheckpoint(long database, JobStatement statement) {
         this.database = database;
@@ -98,7 +116,10 @@ final class ChangeCheckpoint {
         writeKey(out, nextKey);
         write(out, hiddenPrefixes, prefix -> writeKey(out, prefix));
         write(out, sequences, out::block);
-        write(out, foreignKeys, out::text);
+        write(out, foreignKeys, key -> {
+            out.text(key.name());
+            out.number(key.id());
+        });
         return out.toBytes();
     }
 
@@ -121,7 +142,7 @@ final class ChangeCheckpoint {
         state.nextKey = state.readKey(in);
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
         state.sequences = read(in, in::block);
-        state.foreignKeys = read(in, in::text);
+        state.foreignKeys = read(in, () -> new ForeignKey(in.text(), in.number()));
         return state;
     }
 

@@ -119,11 +119,10 @@ final class ChangePlan implements AutoCloseable {
         return target != null && !before.containsKey(target.physicalId());
     }
 
-    /** Returns their names, with the schema. */
-    List<String> newForeignKeys() {
+    List<ChangeCheckpoint.ForeignKey> newForeignKeys() {
         return newConstraints.stream()
                 .filter(ConstraintReferential.class::isInstance)
-                .map(each -> each.getSQL(HasSQL.DEFAULT_SQL_FLAGS))
+                .map(ChangeCheckpoint.ForeignKey::of)
                 .toList();
     }
 

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.ForeignKeyLocks;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -22,8 +21,6 @@ import org.h2.constraint.ConstraintReferential;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 import org.h2.result.Row;
-import org.h2.table.Column;
-import org.h2.util.HasSQL;
 import org.h2.value.Value;
 
 /**
@@ -42,12 +39,12 @@ final class ForeignKeyValidation {
         this.job = job;
     }
 
-    /** Returns the foreign keys of a job that still exist. A table may have been renamed or copied since. */
+    /** Returns the foreign keys of a job that still exist. They and their tables may have been renamed or copied since. */
     static List<ConstraintReferential> find(DryRun run, ChangeCheckpoint state) {
         return run.tables().values().stream()
                 .flatMap(TableShape::ownConstraints)
                 .filter(each -> each instanceof ConstraintReferential
-                        && state.foreignKeys.contains(each.getSQL(HasSQL.DEFAULT_SQL_FLAGS)))
+                        && state.foreignKeys.stream().anyMatch(key -> key.matches(each)))
                 .map(ConstraintReferential.class::cast)
                 .toList();
     }
@@ -89,7 +86,11 @@ final class ForeignKeyValidation {
                 references.forEach(reference -> check(run.h2(), transaction, reference, rows));
                 next.rowsDone += rows.size();
                 next.nextKey = batch.next() == null ? end : batch.next();
-                next.foreignKeys = batch.next() == null ? List.of() : next.foreignKeys;
+                next.foreignKeys = batch.next() == null
+                        ? List.of()
+                        : references.stream()
+                                .map(ChangeCheckpoint.ForeignKey::of)
+                                .toList();
             });
         }
     }
@@ -100,7 +101,11 @@ final class ForeignKeyValidation {
         for (Row row : rows) {
             Value[] values = ForeignKeyLocks.values(reference.getColumns(), row);
             if (values != null) {
-                parents.put(parentKey(session, reference, values), values);
+                Row wanted = ForeignKeyLocks.wantedParent(session, reference, values);
+                if (wanted == null) {
+                    throw parentMissing(reference, values);
+                }
+                parents.put(ForeignKeyLocks.parentKey(session, reference, wanted), values);
             }
         }
         Iterator<byte[]> found = reader.getAll(List.copyOf(parents.keySet())).iterator();
@@ -109,28 +114,6 @@ final class ForeignKeyValidation {
                 throw parentMissing(reference, values);
             }
         }
-    }
-
-    /** Returns the key that exists if the parent exists: its row, or its entry in the unique index. */
-    private static byte[] parentKey(SessionLocal session, ConstraintReferential reference, Value[] values) {
-        KeySpaceTable parent = (KeySpaceTable) reference.getRefTable();
-        Row wanted = parent.getTemplateRow();
-        for (int i = 0; i < values.length; i++) {
-            Column column = reference.getRefColumns()[i].column;
-            Value converted;
-            try {
-                converted = values[i].convertTo(column.getType(), session);
-            } catch (DbException e) {
-                throw parentMissing(reference, values);
-            }
-            if (!session.areEqual(converted, values[i])) {
-                throw parentMissing(reference, values);
-            }
-            wanted.setValue(column.getColumnId(), converted);
-        }
-        return reference.getReferencedConstraint().getIndex() instanceof EntryIndex index
-                ? index.entryKey(session, wanted)
-                : parent.rowKey(wanted.getValue(parent.getMainIndexColumn()).getLong());
     }
 
     private static DbException parentMissing(ConstraintReferential reference, Value[] values) {

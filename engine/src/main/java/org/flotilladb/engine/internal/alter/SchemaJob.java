@@ -229,6 +229,7 @@ final class SchemaJob {
             } else {
                 edit.drop(next.changeLog(job.id()).prefix());
             }
+            next.foreignKeys = plan.newForeignKeys();
             if (next.foreignKeys.isEmpty()) {
                 job.finish(edit.transaction());
             } else {

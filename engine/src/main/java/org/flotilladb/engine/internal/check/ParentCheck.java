@@ -12,7 +12,6 @@ import org.flotilladb.engine.internal.table.ForeignKeyLocks;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.constraint.ConstraintReferential;
 import org.h2.index.Index;
-import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.Column;
@@ -54,14 +53,12 @@ final class ParentCheck {
         if (values == null) {
             return;
         }
-        Row wanted = wanted(values);
+        Row wanted = ForeignKeyLocks.wantedParent(child.session(), reference, values);
         if (wanted == null) {
             missing(row);
             return;
         }
-        byte[] key = index instanceof EntryIndex entries
-                ? entries.entryKey(child.session(), wanted)
-                : parent.rowKey(wanted.getValue(parent.rowIndex().mainColumn()).getLong());
+        byte[] key = ForeignKeyLocks.parentKey(child.session(), reference, wanted);
         if (known.contains(key)) {
             return;
         }
@@ -69,21 +66,6 @@ final class ParentCheck {
         waitingBytes += row.getMemory();
         if (++waitingRows == MAX_WAITING || waitingBytes >= MAX_WAITING_BYTES) {
             checkPending();
-        }
-    }
-
-    /** Creates a parent row with only the referenced values. Returns null if its columns cannot have these values. */
-    private Row wanted(Value[] values) {
-        Row row = parent.getTemplateRow();
-        IndexColumn[] columns = reference.getRefColumns();
-        try {
-            for (int i = 0; i < columns.length; i++) {
-                Column column = columns[i].column;
-                row.setValue(column.getColumnId(), values[i].convertTo(column.getType(), child.session()));
-            }
-            return row;
-        } catch (DbException e) {
-            return null;
         }
     }
 
@@ -116,7 +98,8 @@ final class ParentCheck {
             return false;
         }
         Row candidate = parent.decode(child.session(), parent.rowNumber(rowKey), value);
-        SearchRow wanted = wanted(ForeignKeyLocks.values(reference.getColumns(), row));
+        SearchRow wanted = ForeignKeyLocks.wantedParent(
+                child.session(), reference, ForeignKeyLocks.values(reference.getColumns(), row));
         for (IndexColumn each : reference.getRefColumns()) {
             int column = each.column.getColumnId();
             if (!child.session().areEqual(candidate.getValue(column), wanted.getValue(column))) {

@@ -99,6 +99,37 @@ public final class ForeignKeyLocks {
     }
 
     /**
+     * Returns a row of the parent table with only the referenced values.
+     *
+     * @param values of the child, as {@link #values} returns them
+     * @return null if no parent can have these values, for example because its type would round them
+     */
+    public static Row wantedParent(SessionLocal session, ConstraintReferential reference, Value[] values) {
+        Row wanted = reference.getRefTable().getTemplateRow();
+        try {
+            for (int i = 0; i < values.length; i++) {
+                Column column = reference.getRefColumns()[i].column;
+                Value converted = values[i].convertTo(column.getType(), session);
+                if (!session.areEqual(converted, values[i])) {
+                    return null;
+                }
+                wanted.setValue(column.getColumnId(), converted);
+            }
+            return wanted;
+        } catch (DbException e) {
+            return null;
+        }
+    }
+
+    /** Returns the key that exists if the parent exists: its row, or its entry in the unique index. */
+    public static byte[] parentKey(SessionLocal session, ConstraintReferential reference, Row wanted) {
+        KeySpaceTable parent = (KeySpaceTable) reference.getRefTable();
+        return reference.getReferencedConstraint().getIndex() instanceof EntryIndex index
+                ? index.entryKey(session, wanted)
+                : parent.rowKey(wanted.getValue(parent.rowIndex().mainColumn()).getLong());
+    }
+
+    /**
      * Converts the values of a child row to the types of the parent's columns. Returns null if a value is NULL or
      * cannot be converted.
      */
