@@ -258,7 +258,16 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
         return new ColumnType(
                 labels.stream().map(ColumnType::toSql).collect(Collectors.joining(", ", "ENUM(", ")")),
                 Family.TEXT,
-                (value, dialect) -> value.text() != null && known.contains(value.text()) ? value.text() : null);
+                (value, dialect) -> {
+                    if (dialect == DumpDialect.MYSQL && value.kind() == DumpValue.Kind.NUMBER) {
+                        // MySQL takes a number as the position of a label, also if the labels are numbers.
+                        Long position = toLong(value.text());
+                        return position != null && position >= 1 && position <= labels.size()
+                                ? labels.get(position.intValue() - 1)
+                                : null;
+                    }
+                    return value.text() != null && known.contains(value.text()) ? value.text() : null;
+                });
     }
 
     static ColumnType time(int digits, boolean zoned) {

@@ -6,6 +6,7 @@ import java.io.PrintStream;
 import java.math.BigInteger;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.flotilladb.server.cli.common.SqlNames;
@@ -27,6 +28,9 @@ public final class DumpLoader {
     private final SchemaWriter writer;
     private final BiPredicate<String, String> queries;
     private final PrintStream err;
+    /** By the numbers of the statements. The first reading finds them, because a statement may say so after its rows. */
+    private final BitSet skipsDuplicates = new BitSet();
+
     private String timeZone;
     private String searchPath;
 
@@ -133,8 +137,8 @@ public final class DumpLoader {
                 columns.get(i).observe(row.get(i), reader.rowLine());
             }
             table.root().hasRows = true;
-            table.root().skipsDuplicates |= target.ignores() || reader.endsWithIgnore();
         }
+        skipsDuplicates.set(Math.toIntExact(statement.number()), target.ignores() || reader.endsWithIgnore());
     }
 
     /** SQLite dumps its counters and its virtual tables as rows. Its other tables are statistics. */
@@ -204,12 +208,14 @@ public final class DumpLoader {
             // The table belongs to SQLite itself, or the dump drops it later.
             return;
         }
+        RowInserter.Rules rules = new RowInserter.Rules(
+                target.replaces(), skipsDuplicates.get(Math.toIntExact(statement.number())), reader.numbersZero());
         List<DumpColumn> columns = null;
         for (List<DumpValue> row = reader.nextRow(); row != null; row = reader.nextRow()) {
             if (columns == null || columns.size() != row.size()) {
                 columns = target.columns(table, row.size(), reader.rowLine(), schema.dialect);
             }
-            inserter.add(table.root(), target.replaces(), columns, row, reader.rowLine());
+            inserter.add(table.root(), rules, columns, row, reader.rowLine());
         }
     }
 

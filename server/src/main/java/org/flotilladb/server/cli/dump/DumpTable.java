@@ -27,7 +27,6 @@ final class DumpTable {
     DumpTable partitionOf;
 
     boolean hasRows;
-    boolean skipsDuplicates;
     long loadedRowCount;
     /** Whether the table exists in the target database with a primary key. */
     boolean hasExistingKey;

@@ -32,28 +32,33 @@ final class RowInserter implements AutoCloseable {
     private long sizeBytes;
 
     /**
+     * How one statement of the dump inserts its rows.
+     *
+     * @param numbersZero whether 0 in an identity column stands for its next number
+     */
+    record Rules(boolean replaces, boolean skipsDuplicates, boolean numbersZero) {}
+
+    /**
      * The rows of a batch have the same shape.
      *
      * @param values a question mark or an expression for each column
      */
-    private record RowShape(DumpTable table, boolean replaces, List<DumpColumn> columns, List<String> values) {}
+    private record RowShape(DumpTable table, Rules rules, List<DumpColumn> columns, List<String> values) {}
 
     RowInserter(DumpSchema schema, SchemaWriter writer) {
         this.schema = schema;
         this.writer = writer;
     }
 
-    void add(DumpTable table, boolean replaces, List<DumpColumn> columns, List<DumpValue> row, long line) {
-        RowShape next = new RowShape(table, replaces, new ArrayList<>(row.size()), new ArrayList<>(row.size()));
+    void add(DumpTable table, Rules rules, List<DumpColumn> columns, List<DumpValue> row, long line) {
+        RowShape next = new RowShape(table, rules, new ArrayList<>(row.size()), new ArrayList<>(row.size()));
         List<Object> parameters = new ArrayList<>(row.size());
         boolean hasIdentity = false;
         long rowBytes = 0;
         for (int i = 0; i < row.size(); i++) {
             DumpColumn column = columns.get(i);
             DumpValue value = row.get(i);
-            boolean numbered = column.identity != null
-                    && value.kind() == DumpValue.Kind.NULL
-                    && schema.dialect != DumpDialect.POSTGRESQL;
+            boolean numbered = column.identity != null && asksForNumber(value, rules);
             if (column.computed || numbered || value.kind() == DumpValue.Kind.DEFAULT) {
                 continue;
             }
@@ -94,6 +99,12 @@ final class RowInserter implements AutoCloseable {
         }
     }
 
+    private boolean asksForNumber(DumpValue value, Rules rules) {
+        return value.kind() == DumpValue.Kind.NULL
+                ? schema.dialect != DumpDialect.POSTGRESQL
+                : rules.numbersZero() && "0".equals(value.text());
+    }
+
     /** Prepares a table for rows that take their number from its identity column. */
     void advance(DumpTable table) {
         if (advanced.add(table)) {
@@ -110,7 +121,7 @@ final class RowInserter implements AutoCloseable {
         List<String> names = new ArrayList<>();
         shape.columns().forEach(column -> names.add(column.name));
         List<String> values = new ArrayList<>(shape.values());
-        boolean merges = shape.replaces()
+        boolean merges = shape.rules().replaces()
                 && (table.primaryKey() == null
                         ? table.hasExistingKey
                         : names.containsAll(table.primaryKey().columns()));
@@ -156,7 +167,7 @@ final class RowInserter implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             if (counts[i] != Statement.EXECUTE_FAILED) {
                 table.loadedRowCount++;
-            } else if (table.skipsDuplicates && error != null && DUPLICATE_KEY.equals(error.getSQLState())) {
+            } else if (shape.rules().skipsDuplicates() && error != null && DUPLICATE_KEY.equals(error.getSQLState())) {
                 schema.report.leftOut(lines[i], "a row of " + table.name + " whose key exists, as the dump requests");
                 error = error.getNextException();
             } else {

@@ -97,7 +97,7 @@ class DumpLoaderTest {
     void mysqlDumpLoadsChildrenBeforeParentsAndRawBytes() throws Exception {
         String dump = """
                 /*M!999999\\- enable the sandbox mode */
-                /*!40103 SET TIME_ZONE='+02:00' */;
+                /*!40103 SET TIME_ZONE='+02:00', @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE_ON_ZERO' */;
                 CREATE TABLE `a` (`id` bigint unsigned NOT NULL AUTO_INCREMENT, `b` int, `raw` blob, `on` bit(1),
                   `d` date NOT NULL, `at` timestamp NULL, PRIMARY KEY (`id`), KEY `i` (`b`),
                   CONSTRAINT `fk` FOREIGN KEY (`b`) REFERENCES `b` (`id`)) ENGINE=InnoDB AUTO_INCREMENT=50;
@@ -127,6 +127,25 @@ class DumpLoaderTest {
         assertEquals("50", run("SELECT id FROM FINAL TABLE (INSERT INTO a (b) VALUES (1))"));
         assertEquals("2", run("SELECT id FROM FINAL TABLE (INSERT INTO b (id) VALUES (NULL))"));
         assertThrows(SQLException.class, () -> run("DELETE FROM b"));
+    }
+
+    @Test
+    void mysqlScriptNumbersZeroAndTakesNumbersAsPositionsOfLabels() throws Exception {
+        load("mysql", """
+                CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, size enum('2','1','large'));
+                INSERT INTO t VALUES (5, '1'), (0, 1), (0, 3);
+                """);
+        assertEquals("5|1\n6|2\n7|large", run("SELECT * FROM t ORDER BY id"));
+    }
+
+    @Test
+    void onlyTheStatementThatAsksForItSkipsDuplicates() throws Exception {
+        String error = fail("mysql", """
+                CREATE TABLE t (id int PRIMARY KEY);
+                INSERT IGNORE INTO t VALUES (1), (1);
+                INSERT INTO t VALUES (1);
+                """);
+        assertTrue(error.contains("dump.sql, line 3: "), error);
     }
 
     @Test

@@ -247,6 +247,12 @@ public final class DumpReader {
         return variables.get("TIME_ZONE");
     }
 
+    /** Whether 0 asks an AUTO_INCREMENT column for its next number. MySQL does so unless the dump has changed its mode. */
+    public boolean numbersZero() {
+        return dialect == DumpDialect.MYSQL
+                && !variables.get("SQL_MODE").toUpperCase(Locale.ROOT).contains("NO_AUTO_VALUE_ON_ZERO");
+    }
+
     /** The first schema of PostgreSQL's search path, or an empty text. */
     public String searchPath() {
         return variables.getOrDefault("SEARCH_PATH", "");
