@@ -140,10 +140,12 @@ final class ShellCommand implements Callable<Integer> {
         boolean interactive = TerminalDetection.isInteractive();
         SqlRunner runner = new SqlRunner(connection, out, System.err, interactive);
         if (interactive) {
-            Progress.listen(new ProgressPrinter(System.err, System::nanoTime)::print);
+            ProgressPrinter progress = new ProgressPrinter(System.err, System::nanoTime);
+            Progress.listen(progress::print);
             String product = connection.getMetaData().getDriverName();
             new InteractiveShell(
                             runner,
+                            progress,
                             "Flotilla shell " + Main.ownVersion() + ", connected to " + url + " (" + product + ").")
                     .run(out);
             return 0;

@@ -11,22 +11,20 @@ public final class ProgressPrinter {
     private final PrintStream out;
     private final LongSupplier nanoTime;
     private long printedNs;
-    private long reportedNs;
 
     public ProgressPrinter(PrintStream out, LongSupplier nanoTime) {
         this.out = out;
         this.nanoTime = nanoTime;
         this.printedNs = nanoTime.getAsLong();
-        this.reportedNs = printedNs;
+    }
+
+    /** Begins the silent interval of the next statement. */
+    public void restart() {
+        printedNs = nanoTime.getAsLong();
     }
 
     public void print(String text) {
         long nowNs = nanoTime.getAsLong();
-        if (nowNs - reportedNs >= INTERVAL_NS) {
-            // Running statements report more often, so this is a new one.
-            printedNs = nowNs;
-        }
-        reportedNs = nowNs;
         if (nowNs - printedNs >= INTERVAL_NS) {
             printedNs = nowNs;
             out.println(text);

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.jline.reader.CompletingParsedLine;
 import org.jline.reader.EOFError;
 import org.jline.reader.EndOfFileException;
@@ -30,10 +31,12 @@ public final class InteractiveShell {
             """;
 
     private final SqlRunner runner;
+    private final ProgressPrinter progress;
     private final String greeting;
 
-    public InteractiveShell(SqlRunner runner, String greeting) {
+    public InteractiveShell(SqlRunner runner, ProgressPrinter progress, String greeting) {
         this.runner = runner;
+        this.progress = progress;
         this.greeting = greeting;
     }
 
@@ -77,7 +80,10 @@ public final class InteractiveShell {
                     return;
                 }
                 case "help", "?" -> out.print(HELP);
-                default -> runner.runScript(new StringReader(text), null);
+                default -> {
+                    progress.restart();
+                    runner.runScript(new StringReader(text), null);
+                }
             }
         }
     }

@@ -10,14 +10,26 @@ import org.junit.jupiter.api.Test;
 
 class ProgressPrinterTest {
 
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private long nowNs;
+    private final ProgressPrinter printer =
+            new ProgressPrinter(new PrintStream(bytes, true, StandardCharsets.UTF_8), () -> nowNs);
+
+    @Test
+    void rareReportsAreAllPrinted() {
+        for (int step = 0; step < 2; step++) {
+            nowNs += 2 * ProgressPrinter.INTERVAL_NS;
+            printer.print("step " + step);
+        }
+        assertEquals(
+                List.of("step 0", "step 1"),
+                bytes.toString(StandardCharsets.UTF_8).lines().toList());
+    }
 
     @Test
     void onlyLongStatementsPrintALineForEachInterval() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        ProgressPrinter printer =
-                new ProgressPrinter(new PrintStream(bytes, true, StandardCharsets.UTF_8), () -> nowNs);
         nowNs += 10 * ProgressPrinter.INTERVAL_NS;
+        printer.restart();
         for (int step = 0; step < 5; step++) {
             printer.print("step " + step);
             nowNs += ProgressPrinter.INTERVAL_NS / 2;
