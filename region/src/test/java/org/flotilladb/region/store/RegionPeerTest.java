@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.CommitRequest;
@@ -35,7 +36,9 @@ import org.flotilladb.proto.RegionEpoch;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.proto.SplitRequest;
+import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
@@ -186,6 +189,7 @@ class RegionPeerTest {
         final ArrayDeque<Runnable> beforeSnapshot = new ArrayDeque<>();
         final ArrayDeque<Runnable> beforeWrite = new ArrayDeque<>();
         final ArrayDeque<Runnable> afterLook = new ArrayDeque<>();
+        int cursorCount;
 
         @Override
         public KvSnapshot snapshot() {
@@ -245,6 +249,7 @@ class RegionPeerTest {
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
+            cursorCount++;
             return inner.cursor(family, lower, upper);
         }
 
@@ -854,6 +859,39 @@ class RegionPeerTest {
         split();
         assertEquals(
                 RegionError.KindCase.EPOCH_NOT_MATCH, waiting.get(0).getError().getKindCase());
+        assertEquals(0, peer.memoryLocks.size());
+    }
+
+    @Test
+    void releaseReadsNoOldVersionsForWaitersThatRemainInTheQueue() {
+        serve();
+        lock(200);
+        List<List<RegionResponse>> waiting =
+                LongStream.range(150, 190).mapToObj(this::lock).toList();
+        write(200);
+        int cursorsBefore = data.cursorCount;
+        settle();
+        assertEquals(1, waiting.get(0).size());
+        assertEquals(1, waiting.stream().mapToInt(List::size).sum());
+        assertTrue(data.cursorCount - cursorsBefore < 5, "cursors: " + (data.cursorCount - cursorsBefore));
+    }
+
+    @Test
+    void waiterThatWasRolledBackInTheQueueDoesNotGetTheLock() {
+        serve();
+        lock(200);
+        lock(210);
+        List<RegionResponse> rolledBack = lock(220);
+        handle(RegionRequest.newBuilder()
+                .setRollback(RollbackRequest.newBuilder()
+                        .addKeys(ByteString.copyFrom(KEY))
+                        .setStartTs(220)));
+        settle();
+        for (long holder : new long[] {200, 210}) {
+            handle(RegionRequest.newBuilder()
+                    .setUnlockKeys(UnlockKeysRequest.newBuilder().setStartTs(holder)));
+        }
+        assertTrue(rolledBack.get(0).getLockKeys().getErrors(0).getAborted().contains("has ended"));
         assertEquals(0, peer.memoryLocks.size());
     }
 }

@@ -66,7 +66,11 @@ final class LockCommands {
             }
             Pair version = MvccCommands.newest(peer.readCache(), key);
             versions.add(version);
-            if (hasEnded(key, startTs, version)) {
+            long holder = peer.memoryLocks.holder(key, startTs);
+            // Each release wakes the whole queue, and the check reads all versions since the start of the transaction.
+            // So a command that remains in the queue has it only on arrival, and before it gets the lock.
+            boolean waitsAgain = holder != 0 && command.hasWaitedForLock();
+            if (!waitsAgain && hasEnded(key, startTs, version)) {
                 // The request is late: no client would release the lock.
                 answerLocks(
                         command,
@@ -78,7 +82,6 @@ final class LockCommands {
                 answerLocks(command, answer.setAbsent(true));
                 return;
             }
-            long holder = peer.memoryLocks.holder(key, startTs);
             if (holder != 0) {
                 waitForHolder(command, key, startTs, holder, nowNs, deadlineNs);
                 return;

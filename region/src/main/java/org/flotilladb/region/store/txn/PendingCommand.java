@@ -31,6 +31,11 @@ public final class PendingCommand {
         this.arrivedNs = arrivedNs;
     }
 
+    /** Whether the last wait of the command was for the lock of a transaction. */
+    public boolean hasWaitedForLock() {
+        return wait != null;
+    }
+
     /** Since when the command is blocked by a lock of that transaction in the data store. */
     public long blockedSinceNs(long holderStartTs, long nowNs) {
         if (blockedBy != holderStartTs) {
