@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.region.store.common.SplitSettings;
@@ -37,6 +38,8 @@ import picocli.CommandLine.Option;
             "jdbc:flotilla:file:DIR is served by --data DIR, and gets replicas when two nodes have joined."
         })
 final class ServerCommand implements Callable<Integer> {
+    private static final long MIN_CACHE_BYTES = 1 << 20;
+
     @Option(names = "--data", required = true, paramLabel = "DIR", description = "Data directory of the node.")
     private Path data;
 
@@ -101,6 +104,13 @@ final class ServerCommand implements Callable<Integer> {
     private long regionSplitBytes = SplitSettings.DEFAULT.maxBytes();
 
     @Option(
+            names = "--cache-bytes",
+            paramLabel = "N",
+            description = "Memory outside the heap for rows that were read from the disk (default: a 16th of the"
+                    + " machine or container, at least 128 MB).")
+    private Long cacheBytes;
+
+    @Option(
             names = "--certs",
             paramLabel = "DIR",
             description = "Directory with ca.crt, node.crt and node.key, made by `flotilla certs`. Connections are then"
@@ -143,7 +153,10 @@ final class ServerCommand implements Callable<Integer> {
             throw new UsageException("--region-split-bytes must be " + EmbeddedNodeProvider.MIN_REGION_SPLIT_BYTES
                     + " or more, it is " + regionSplitBytes);
         }
-        return ServerMain.run(NodeOptions.of(data, listen)
+        if (cacheBytes != null && cacheBytes < MIN_CACHE_BYTES) {
+            throw new UsageException("--cache-bytes must be " + MIN_CACHE_BYTES + " or more, it is " + cacheBytes);
+        }
+        NodeOptions options = NodeOptions.of(data, listen)
                 .withAdvertise(advertise == null ? listen : advertise)
                 .withPeers(peers)
                 .withJoin(join)
@@ -152,7 +165,8 @@ final class ServerCommand implements Callable<Integer> {
                 .withSecurity(security())
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))
                 .withLostLogAccepted(acceptLostLog)
-                .withLostReplaced(replaceLost));
+                .withLostReplaced(replaceLost);
+        return ServerMain.run(options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes));
     }
 
     private NodeSecurity security() {

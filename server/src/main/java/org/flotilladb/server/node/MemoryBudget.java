@@ -1,8 +1,10 @@
 package org.flotilladb.server.node;
 
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
 import org.flotilladb.region.group.LogMemory;
 
-/** Sizes of the caches that a Store keeps on the heap, as shares of the heap of this process. */
+/** Sizes of the caches of a Store, as shares of the heap of this process or of the memory of its machine. */
 final class MemoryBudget {
     /** The largest usual size of a key, its version and their objects. */
     private static final int KNOWN_VERSION_BYTES = 512;
@@ -12,7 +14,18 @@ final class MemoryBudget {
     private static final int MAX_KNOWN_VERSIONS = 1 << 20;
     private static final int LOG_SHARE = 16;
 
+    private static final int BLOCK_CACHE_SHARE = 16;
+    private static final long MIN_BLOCK_CACHE_BYTES = 128L << 20;
+
     private MemoryBudget() {}
+
+    /** The block cache of a server: a 16th of the machine or container. The cache takes this memory only as it fills. */
+    static long blockCacheBytes() {
+        long machineBytes = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getTotalMemorySize()
+                : 0;
+        return Math.max(MIN_BLOCK_CACHE_BYTES, machineBytes / BLOCK_CACHE_SHARE);
+    }
 
     /** The number of keys whose newest versions a Store caches: at most a 32nd of the heap, and a power of two. */
     static int knownVersions() {

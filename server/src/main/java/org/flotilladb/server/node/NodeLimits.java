@@ -14,15 +14,17 @@ import org.flotilladb.server.node.join.NodeStartException;
  * @param networkThreads event loops for connections
  */
 record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThreads) {
-    /** The limits of a server process. */
-    static final NodeLimits SERVER = new NodeLimits(DataMemory.ofCache(128L << 20), LogMemory.DEFAULT_MAX_BYTES, 0, 2);
-
     /** The size of the write buffers of the Raft logs, which is not configurable. */
     private static final long LOG_BUFFERS_BYTES = 32L << 20;
 
     private static final long MIN_MEMORY_BYTES = 64L << 20;
     private static final long MIN_DISK_BYTES = 1L << 30;
     private static final int MAX_THREADS = 64;
+
+    /** Returns the limits of a server process with a block cache of this size. */
+    static NodeLimits ofServer(long cacheBytes) {
+        return new NodeLimits(DataMemory.ofCache(cacheBytes), LogMemory.DEFAULT_MAX_BYTES, 0, 2);
+    }
 
     /**
      * Returns the limits for a node inside an application.

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.region.runtime.StorageException;
@@ -14,10 +15,15 @@ public final class ServerMain {
 
     private ServerMain() {}
 
-    /** Returns the exit code of the process: 0 after a clean stop. */
-    public static int run(NodeOptions options) {
+    /**
+     * Returns the exit code of the process: 0 after a clean stop.
+     *
+     * @param cacheBytes the size of the block cache; empty for a size that suits the machine
+     */
+    public static int run(NodeOptions options, OptionalLong cacheBytes) {
+        NodeLimits limits = NodeLimits.ofServer(cacheBytes.orElseGet(MemoryBudget::blockCacheBytes));
         StopSignal stopSignal = new StopSignal();
-        ServerNode node = start(options, stopSignal);
+        ServerNode node = start(options, limits, stopSignal);
         if (node == null) {
             return 1;
         }
@@ -29,7 +35,7 @@ public final class ServerMain {
             stopSignal.await();
             for (int i = 0; i < MAX_RESTARTS && !stopSignal.isRequested() && node.needsRestart(); i++) {
                 close(node, stopSignal.takeFatal() + " The node restarts.", new AtomicInteger(), new CountDownLatch(1));
-                node = start(options.withLostLogAccepted(false), stopSignal);
+                node = start(options.withLostLogAccepted(false), limits, stopSignal);
                 if (node == null) {
                     code.set(1);
                     return 1;
@@ -48,9 +54,9 @@ public final class ServerMain {
     }
 
     /** Returns null if the node cannot start. The reason was printed. */
-    private static ServerNode start(NodeOptions options, StopSignal stopSignal) {
+    private static ServerNode start(NodeOptions options, NodeLimits limits, StopSignal stopSignal) {
         try {
-            return ServerNode.start(options, stopSignal::fail, System.out::println);
+            return ServerNode.start(options, limits, stopSignal::fail, System.out::println);
         } catch (NodeStartException | StorageException e) {
             System.err.println("flotilla server: " + e.getMessage());
             return null;

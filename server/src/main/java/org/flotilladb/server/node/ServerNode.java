@@ -113,7 +113,7 @@ public final class ServerNode implements AutoCloseable {
      * @throws NodeStartException with a message for the user
      */
     public static ServerNode start(NodeOptions options, Consumer<String> fatal, Consumer<String> notice) {
-        return start(options, NodeLimits.SERVER, fatal, notice);
+        return start(options, NodeLimits.ofServer(MemoryBudget.blockCacheBytes()), fatal, notice);
     }
 
     /** Starts the node with limits for its memory, disk space and threads. */

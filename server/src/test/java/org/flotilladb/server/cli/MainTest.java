@@ -67,6 +67,7 @@ class MainTest {
                 "shell jdbc:x:y --driver org.h2.Driver --classpath /no/such.jar -c X",
                 "server --data d --listen here --peers here",
                 "server --data d",
+                "server --data d --listen 127.0.0.1:1 --cache-bytes 5",
                 "server --data d --listen 127.0.0.1:1 --label zone",
                 "server --data d --listen 127.0.0.1:1 --label zone=",
                 "bench",
