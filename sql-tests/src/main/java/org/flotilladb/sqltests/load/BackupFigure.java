@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.load;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -9,6 +10,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -33,11 +35,19 @@ public final class BackupFigure {
     private static final List<String> COMMAND_OPTIONS =
             List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
+    /** As in the script {@code flotilla}. */
+    private static final List<String> BACKUP_LAUNCHER = List.of("nice", "-n", "10");
+
     private static final long TIMEOUT_MS = 600_000;
     private static final int BATCH_ROWS = 10_000;
     private static final int COMMITS_BEFORE_BACKUP = 100;
-    private static final int WARM_UP_SECONDS = 18;
-    private static final int BASELINE_SECONDS = 4;
+    private static final int ROUNDS = 3;
+    private static final int MAX_WARM_UP_SECONDS = 300;
+    private static final int BASELINE_SECONDS = 10;
+
+    /** The JIT compilers are quiet when together they work for less than this part of the time. */
+    private static final double QUIET_SHARE = 0.1;
+
     private static final double WANTED_PERCENT = 80;
 
     private final Path directory;
@@ -117,17 +127,49 @@ public final class BackupFigure {
         }
     }
 
-    /** The load becomes faster while its processes warm up, so the baseline is the mean of the rates before and after the backup. */
+    /** Takes several full backups. The baseline of each is the mean of the rates before and after it. */
     private List<String> measure(String url) throws Exception {
-        pause(WARM_UP_SECONDS);
+        warmUp(url);
+        double[] percents = new double[ROUNDS];
         double before = rate(() -> pause(BASELINE_SECONDS));
-        double during = rate(() -> backUp(url));
-        double after = rate(() -> pause(BASELINE_SECONDS));
-        double percent = 100 * during / ((before + after) / 2);
-        System.out.printf(
-                "transactions a second: %.0f before, %.0f during, %.0f after the backup: %.0f %% (aim: %.0f %%)%n",
-                before, during, after, percent, WANTED_PERCENT);
-        return percent >= WANTED_PERCENT ? List.of() : List.of("the load has lost too much of its throughput");
+        for (int round = 0; round < ROUNDS; round++) {
+            double during = rate(() -> backUp(url, "--full"));
+            double after = rate(() -> pause(BASELINE_SECONDS));
+            percents[round] = 100 * during / ((before + after) / 2);
+            System.out.printf(
+                    "transactions a second: %.0f before, %.0f during, %.0f after the backup: %.0f %%%n",
+                    before, during, after, percents[round]);
+            before = after;
+        }
+        Arrays.sort(percents);
+        double median = percents[ROUNDS / 2];
+        System.out.printf("median: %.0f %% (aim: %.0f %%)%n", median, WANTED_PERCENT);
+        return median >= WANTED_PERCENT ? List.of() : List.of("the load has lost too much of its throughput");
+    }
+
+    /** The load becomes several times faster while the JIT compilers work, so a baseline is only valid after that. */
+    private static void warmUp(String url) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url)) {
+            int seconds = 0;
+            long workedMs;
+            do {
+                long beforeMs = compilerMs(connection);
+                pause(BASELINE_SECONDS);
+                seconds += BASELINE_SECONDS;
+                workedMs = compilerMs(connection) - beforeMs;
+            } while (workedMs > QUIET_SHARE * BASELINE_SECONDS * 1000 && seconds < MAX_WARM_UP_SECONDS);
+            System.out.println("warm-up: " + seconds + " s");
+        }
+    }
+
+    /** The time of the JIT compilers in this process and in the nodes. */
+    private static long compilerMs(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet sum = statement.executeQuery(
+                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
+            sum.next();
+            return sum.getLong(1) + ManagementFactory.getCompilationMXBean().getTotalCompilationTime();
+        }
     }
 
     private interface TimedWork {
@@ -148,16 +190,19 @@ public final class BackupFigure {
         }
     }
 
-    private void backUp(String url) throws IOException {
+    private void backUp(String url, String... options) throws IOException {
         required = Map.copyOf(acknowledged.amounts());
-        command("backup", url, "backups");
+        command(
+                BACKUP_LAUNCHER,
+                Stream.concat(Stream.of("backup", url, "backups"), Stream.of(options))
+                        .toArray(String[]::new));
     }
 
     /** Restores the newest backup into a new cluster, and returns the violated invariants. */
     public List<String> restoreInto(int nodes) throws IOException, SQLException {
         try (ClusterProcesses cluster =
                 ClusterProcesses.start(directory.resolve("target" + nodes), nodes, List.of(), NODE_OPTIONS)) {
-            command("restore", "backups", cluster.url("bank"));
+            command(List.of(), "restore", "backups", cluster.url("bank"));
             try (Connection connection = DriverManager.getConnection(cluster.url("bank"));
                     Statement statement = connection.createStatement()) {
                 List<String> problems = TpcbSchema.findProblems(connection, ledgerOfBackup());
@@ -190,10 +235,11 @@ public final class BackupFigure {
         return ledger;
     }
 
-    private void command(String... arguments) throws IOException {
+    private void command(List<String> launcher, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(launcher);
+        command.addAll(JavaProcess.command(COMMAND_OPTIONS, "org.flotilladb.server.cli.Main", List.of(arguments)));
         long startNs = System.nanoTime();
-        try (JavaProcess process = JavaProcess.start(
-                directory, COMMAND_OPTIONS, "org.flotilladb.server.cli.Main", List.of(arguments), line -> {})) {
+        try (JavaProcess process = JavaProcess.start(directory, command, line -> {})) {
             if (process.waitFor(TIMEOUT_MS) != 0) {
                 throw new IllegalStateException(arguments[0] + " has failed: " + process);
             }
