@@ -129,21 +129,35 @@ class ServerClusterTablesTest {
         assertEquals("UP", value("SELECT STATE FROM FLOTILLA.STORES WHERE STORE_ID = ?", store));
     }
 
-    /** Repeats the merge, because the peers of a new Region may not have caught up. */
-    private static boolean isMergeStarted(Connection connection, String source) throws SQLException {
+    /**
+     * Starts a merge and waits for its operator. Returns false if the peers of a Region were not caught up. This can
+     * happen before the start, and again before the step of the operator.
+     */
+    private static boolean tryMerge(Connection connection, String source) throws SQLException {
+        String operator;
         try {
-            value(connection, "CALL FLOTILLA_MERGE(?, 1)", source);
-            return true;
+            operator = value(connection, "CALL FLOTILLA_MERGE(?, 1)", source);
         } catch (SQLException e) {
             assertEquals("55000", e.getSQLState(), e::getMessage);
             assertTrue(e.getMessage().contains("try again later"), e.getMessage());
             return false;
         }
+        if (operator == null) {
+            return true;
+        }
+        String query = "SELECT STATE FROM FLOTILLA.OPERATORS WHERE OPERATOR_ID = ?";
+        String outcome;
+        while ((outcome = value(connection, query, operator)).startsWith("RUNNING")) {
+            LockSupport.parkNanos(20_000_000);
+        }
+        boolean isDone = outcome.startsWith("DONE");
+        assertTrue(isDone || outcome.contains("try again later"), outcome);
+        return isDone;
     }
 
     private static void mergesTwoRegions(Connection connection) throws SQLException {
         String source = value(connection, "SELECT REGION_ID FROM FLOTILLA.REGIONS WHERE START_KEY <> ''");
-        while (!isMergeStarted(connection, source)) {
+        while (!tryMerge(connection, source)) {
             LockSupport.parkNanos(20_000_000);
         }
         while (!"1".equals(value(connection, "SELECT COUNT(*) FROM FLOTILLA.REGIONS"))) {
