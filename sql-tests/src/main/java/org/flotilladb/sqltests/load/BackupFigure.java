@@ -1,7 +1,6 @@
 package org.flotilladb.sqltests.load;
 
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.flotilladb.server.cli.bench.CompilerActivity;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 
@@ -44,10 +44,6 @@ public final class BackupFigure {
     private static final int ROUNDS = 3;
     private static final int MAX_WARM_UP_SECONDS = 300;
     private static final int BASELINE_SECONDS = 10;
-
-    /** The JIT compilers are quiet when together they work for less than this part of the time. */
-    private static final double QUIET_SHARE = 0.1;
-
     private static final double WANTED_PERCENT = 80;
 
     private final Path directory;
@@ -151,24 +147,13 @@ public final class BackupFigure {
     private static void warmUp(String url) throws SQLException {
         try (Connection connection = DriverManager.getConnection(url)) {
             int seconds = 0;
-            long workedMs;
+            CompilerActivity compilers;
             do {
-                long beforeMs = compilerMs(connection);
+                compilers = new CompilerActivity(connection);
                 pause(BASELINE_SECONDS);
                 seconds += BASELINE_SECONDS;
-                workedMs = compilerMs(connection) - beforeMs;
-            } while (workedMs > QUIET_SHARE * BASELINE_SECONDS * 1000 && seconds < MAX_WARM_UP_SECONDS);
+            } while (!compilers.wasQuiet(BASELINE_SECONDS) && seconds < MAX_WARM_UP_SECONDS);
             System.out.println("warm-up: " + seconds + " s");
-        }
-    }
-
-    /** The time of the JIT compilers in this process and in the nodes. */
-    private static long compilerMs(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet sum = statement.executeQuery(
-                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
-            sum.next();
-            return sum.getLong(1) + ManagementFactory.getCompilationMXBean().getTotalCompilationTime();
         }
     }
 

@@ -2,15 +2,12 @@ package org.flotilladb.server.cli.bench;
 
 import java.io.PrintStream;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
-import org.flotilladb.server.node.ProcessStatus;
 
 /**
  * Measures two databases in turn, and prints their speeds and ratios as a Markdown table. The speed of a machine changes
@@ -18,8 +15,6 @@ import org.flotilladb.server.node.ProcessStatus;
  */
 public final class ComparisonRunner {
     private static final int ROUNDS = 3;
-    /** The JIT compilers are quiet when together they work for less than this part of the time. */
-    private static final double QUIET_SHARE = 0.1;
 
     private final BenchmarkRunner.Options options;
     private final int againstRows;
@@ -76,24 +71,11 @@ public final class ComparisonRunner {
     private void warmUp(LoadRunner runner, Connection connection, BenchmarkWorkload workload, int clients)
             throws SQLException, InterruptedException {
         for (double seconds = 0; seconds < options.warmUpSeconds(); seconds += options.seconds()) {
-            long beforeMs = compilerMs(connection);
+            CompilerActivity compilers = new CompilerActivity(connection);
             runner.run(workload, clients);
-            if (compilerMs(connection) - beforeMs < QUIET_SHARE * options.seconds() * 1000) {
+            if (compilers.wasQuiet(options.seconds())) {
                 return;
             }
-        }
-    }
-
-    /** The time of the JIT compilers in this process and in the nodes of a cluster. */
-    private static long compilerMs(Connection connection) throws SQLException {
-        long ownMs = ProcessStatus.compilerMs();
-        if (!connection.getMetaData().getURL().startsWith("jdbc:flotilla://")) {
-            return ownMs;
-        }
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(
-                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
-            return ownMs + (rows.next() ? rows.getLong(1) : 0);
         }
     }
 

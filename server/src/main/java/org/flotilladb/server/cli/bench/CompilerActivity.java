@@ -1,0 +1,39 @@
+package org.flotilladb.server.cli.bench;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.flotilladb.server.node.ProcessStatus;
+
+/** Shows when a warm-up may end. It watches the JIT compilers of this process and of the nodes of a cluster. Used by one thread. */
+public final class CompilerActivity {
+    /** The JIT compilers are quiet when together they work for less than this part of the time. */
+    private static final double QUIET_SHARE = 0.1;
+
+    private final Connection connection;
+    private final long beforeMs;
+
+    /** Begins to watch. */
+    public CompilerActivity(Connection connection) throws SQLException {
+        this.connection = connection;
+        this.beforeMs = compilerMs(connection);
+    }
+
+    /** @param seconds how long the load has run since the creation of this object */
+    public boolean wasQuiet(double seconds) throws SQLException {
+        return compilerMs(connection) - beforeMs < QUIET_SHARE * seconds * 1000;
+    }
+
+    private static long compilerMs(Connection connection) throws SQLException {
+        long ownMs = ProcessStatus.compilerMs();
+        if (!connection.getMetaData().getURL().startsWith("jdbc:flotilla://")) {
+            return ownMs;
+        }
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(
+                        "SELECT SUM(CAST(STATUS_VALUE AS BIGINT)) FROM FLOTILLA_STATUS() WHERE NAME = 'compiler_ms'")) {
+            return ownMs + (rows.next() ? rows.getLong(1) : 0);
+        }
+    }
+}
