@@ -24,6 +24,7 @@
     <module>engine</module>
     <module>driver</module>
     <module>server</module>
+    <module>cli</module>
     <module>bundle</module>
     <module>sql-tests</module>
   </modules>
@@ -58,6 +59,8 @@
     <spring-boot.version>4.0.7</spring-boot.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <palantir.version>2.103.0</palantir.version>
 
     <!-- Each module sets its own. -->
@@ -81,6 +84,7 @@
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-driver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version></dependency>
@@ -108,6 +112,8 @@
   </dependencyManagement>
 
   <dependencies>
+    <!-- Only the compiler reads the annotations for nullness, so applications do not get them. -->
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -183,6 +189,9 @@
     <profile>
       <id>lint</id>
       <activation><property><name>!fast</name></property></activation>
+      <properties>
+        <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* -XepDisableWarningsInGeneratedCode -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -191,13 +200,24 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* -XepDisableWarningsInGeneratedCode</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
                 <path><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <!-- NullAway checks the packages that are @NullMarked, but not their tests, which pass null on purpose. -->
+              <execution>
+                <id>default-compile</id>
+                <configuration><compilerArgs combine.children="append"><arg>${errorprone.plugin} -Xep:NullAway:ERROR</arg></compilerArgs></configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration><compilerArgs combine.children="append"><arg>${errorprone.plugin} -Xep:NullAway:OFF</arg></compilerArgs></configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

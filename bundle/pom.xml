@@ -37,10 +37,6 @@
               <artifactSet><excludes><exclude>org.rocksdb:*</exclude><exclude>org.slf4j:*</exclude></excludes></artifactSet>
               <filters>
                 <filter>
-                  <artifact>org.flotilladb:flotilla-server</artifact>
-                  <excludes><exclude>org/flotilladb/server/cli/**</exclude></excludes>
-                </filter>
-                <filter>
                   <!-- The application may have H2 too: its driver registers itself. -->
                   <artifact>com.h2database:h2</artifact>
                   <excludes><exclude>META-INF/services/**</exclude></excludes>

@@ -1,4 +1,4 @@
-<!-- Tests of the command line read what it prints; what Stores in the same process log goes to a file. -->
+<!-- What the Stores of the tests log goes to a file. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener" />
   <appender name="FILE" class="ch.qos.logback.core.FileAppender">

@@ -16,7 +16,7 @@ import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.server.node.EmbeddedNodes;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.sqltests.processes.FreePorts;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,7 +64,7 @@ class DroppedTablesTest {
 
     @Test
     void openSnapshotReadsDroppedTable() throws Exception {
-        int port = FreePorts.find(1).get(0);
+        int port = ReservedPorts.port();
         NodeOptions options = NodeOptions.of(directory.resolve("node"), "127.0.0.1:" + port);
         try (ServerNode node = ServerNode.start(options, problem -> {}, notice -> {});
                 Connection connection = DriverManager.getConnection("jdbc:flotilla://127.0.0.1:" + port + "/d");

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.flotilladb.sqltests.leaks.RepeatedUse;
-import org.flotilladb.sqltests.processes.FreePorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +36,7 @@ class ResourceLeakTest {
     }
 
     private void assertNothingLeft(int nodeStarts, int repetitions) throws IOException {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = ReservedPorts.ports(2);
         List<String> arguments =
                 List.of(directory.toString(), "" + ports.get(0), "" + ports.get(1), "" + nodeStarts, "" + repetitions);
         try (JavaProcess process = JavaProcess.start(

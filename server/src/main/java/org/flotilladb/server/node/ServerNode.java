@@ -384,7 +384,7 @@ public final class ServerNode implements AutoCloseable {
     }
 
     /** Whether the node belongs to a cluster. A node of a new cluster belongs to it when the cluster has started. */
-    boolean hasCluster() {
+    public boolean hasCluster() {
         return directory.storeId() != 0;
     }
 

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +36,7 @@ class ApplicationNodeTest {
 
     @BeforeEach
     void chooseAddress() throws Exception {
-        listen = FreeAddresses.find(1).get(0);
+        listen = ReservedPorts.address();
     }
 
     @Test
@@ -76,7 +77,7 @@ class ApplicationNodeTest {
 
     @Test
     void firstConnectionNamesMissingNodesOfNewCluster() throws Exception {
-        List<String> others = FreeAddresses.find(2);
+        List<String> others = ReservedPorts.addresses(2);
         try (FlotillaDataSource source = source("n1", "main")) {
             source.setPeers(listen + "," + String.join(",", others));
             source.setStartTimeoutMs(300);
@@ -94,7 +95,7 @@ class ApplicationNodeTest {
     @Test
     void messagesNameSettingsInsteadOfOptions() throws Exception {
         try (FlotillaDataSource source = source("n1", "main")) {
-            source.setPeers(FreeAddresses.find(1).get(0));
+            source.setPeers(ReservedPorts.address());
             SQLException e = assertThrows(SQLException.class, source::getConnection);
             assertTrue(e.getMessage().contains("is not in PEERS"), e.getMessage());
             source.setPeers(null);
@@ -163,7 +164,7 @@ class ApplicationNodeTest {
 
     @Test
     void connectionWithOtherNodeSettingsIsRejected() throws Exception {
-        String other = FreeAddresses.find(1).get(0);
+        String other = ReservedPorts.address();
         try (FlotillaDataSource source = source("n1", "main")) {
             source.setPeers(listen);
             source.setLabel("zone=a,host=h1");
@@ -282,8 +283,8 @@ class ApplicationNodeTest {
 
     @Test
     void nodeWithLostDirectoryReportsCauseToEachConnectionOrIsReplaced() throws Exception {
-        List<String> peers =
-                Stream.concat(Stream.of(listen), FreeAddresses.find(2).stream()).toList();
+        List<String> peers = Stream.concat(Stream.of(listen), ReservedPorts.addresses(2).stream())
+                .toList();
         List<ServerNode> others = new ArrayList<>();
         try (FlotillaDataSource source = source("n1", "main")) {
             for (String address : peers.subList(1, 3)) {

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +39,7 @@ class AutomaticSplitTest {
 
     @BeforeEach
     void open() throws Exception {
-        List<String> addresses = FreeAddresses.find(3);
+        List<String> addresses = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             nodes.add(ServerNode.start(
                     NodeOptions.of(folder.resolve("n" + i), addresses.get(i))

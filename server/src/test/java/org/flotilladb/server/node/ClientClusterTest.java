@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ class ClientClusterTest {
     /** Two clusters of one node each. */
     @BeforeEach
     void start() throws Exception {
-        addresses = FreeAddresses.find(2);
+        addresses = ReservedPorts.addresses(2);
         start("n0", addresses.get(0));
         start("n1", addresses.get(1));
         // A node has no cluster id while its new cluster starts.

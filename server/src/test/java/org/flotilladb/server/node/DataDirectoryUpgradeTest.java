@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,7 +67,7 @@ class DataDirectoryUpgradeTest {
 
     @Test
     void directoryOfKilledServerIsComplete() throws Exception {
-        String address = FreeAddresses.find(1).get(0);
+        String address = ReservedPorts.address();
         try (ServerNode node =
                 ServerNode.start(NodeOptions.of(folder.resolve("server"), address), errorMessage -> {}, notice -> {})) {
             assertWhole("jdbc:flotilla://" + address + "/main");

@@ -8,6 +8,7 @@ import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,7 +16,7 @@ class Ipv6NodeTest {
     @Test
     void nodeServesClientsAtIpv6Address(@TempDir Path folder) throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "this machine has no IPv6");
-        String address = FreeAddresses.find(1).get(0).replace("127.0.0.1", "[::1]");
+        String address = ReservedPorts.address().replace("127.0.0.1", "[::1]");
         try (ServerNode node = ServerNode.start(NodeOptions.of(folder, address), failure -> {}, notice -> {});
                 Connection connection = DriverManager.getConnection("jdbc:flotilla://" + address + "/main")) {
             assertEquals(address, JoiningNodesTest.value(connection, "SELECT ADDRESS FROM FLOTILLA.STORES"));

@@ -49,6 +49,7 @@ import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -161,7 +162,7 @@ class JoiningNodesTest {
 
     @Test
     void grownClusterRestartsAtOtherAddresses() throws Exception {
-        List<String> here = FreeAddresses.find(3);
+        List<String> here = ReservedPorts.addresses(3);
         startGrown(here);
         value(url("d"), "CREATE TABLE t (id INT PRIMARY KEY)");
         awaitReplicas(3);
@@ -171,14 +172,14 @@ class JoiningNodesTest {
         }
         assertEquals("1", value(url("d"), "INSERT INTO t VALUES (1)"));
         stopAll();
-        startGrown(FreeAddresses.find(3));
+        startGrown(ReservedPorts.addresses(3));
         assertEquals("1", value(url("d"), "SELECT COUNT(*) FROM t"));
         assertTrue(fatal.isEmpty(), fatal::toString);
     }
 
     @Test
     void replacementNodeRestartsWithNewPeersList() throws Exception {
-        List<String> four = FreeAddresses.find(4);
+        List<String> four = ReservedPorts.addresses(4);
         List<String> first = four.subList(0, 3);
         for (int i = 0; i < 3; i++) {
             startListed("n" + i, four.get(i), first);

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +37,7 @@ class LostDirectoryTest {
 
     @BeforeEach
     void startCluster() throws Exception {
-        three = FreeAddresses.find(3);
+        three = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             // The option has no effect on a cluster that has not started yet.
             start(i, "n" + i, 30_000);

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ class NodeRolesTest {
 
     @BeforeEach
     void startFirstApplication() throws Exception {
-        addresses = FreeAddresses.find(3);
+        addresses = ReservedPorts.addresses(3);
         first = start(0, "");
         JoiningNodesTest.value(first, "CREATE TABLE t (id INT PRIMARY KEY) AS VALUES 1, 2");
     }

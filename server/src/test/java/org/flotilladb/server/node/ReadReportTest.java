@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,7 @@ class ReadReportTest {
 
     @BeforeAll
     static void open(@TempDir Path folder) throws Exception {
-        addresses = FreeAddresses.find(3);
+        addresses = ReservedPorts.addresses(3);
         List<CompletableFuture<Connection>> opened = new ArrayList<>();
         for (String address : addresses) {
             FlotillaDataSource source =

@@ -38,6 +38,7 @@ import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,7 +63,7 @@ class ServerNodeTest {
 
     @Test
     void nodeRestarts() throws Exception {
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         for (int round = 1; round <= 3; round++) {
             ServerNode node = start("n1", address.get(0), address);
             assertEquals(1, node.nodeId());
@@ -76,7 +77,7 @@ class ServerNodeTest {
 
     @Test
     void newClusterStartsWhenAllNodesHaveResponded() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         start("n0", three.get(0), three);
         assertEquals(
                 null,
@@ -97,12 +98,12 @@ class ServerNodeTest {
 
     @Test
     void joinedNodeAcceptsInitialMembers() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             start("n" + i, three.get(i), three);
         }
         value(three, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
-        String joined = FreeAddresses.find(1).get(0);
+        String joined = ReservedPorts.address();
         nodes.add(ServerNode.start(
                 NodeOptions.of(folder.resolve("n3"), joined).withJoin(List.of(three.get(0))),
                 fatal::complete,
@@ -113,11 +114,11 @@ class ServerNodeTest {
 
     @Test
     void storeMayChangeItsAddress() throws Exception {
-        List<String> before = FreeAddresses.find(1);
+        List<String> before = ReservedPorts.addresses(1);
         ServerNode node = start("n1", before.get(0), before);
         value(before, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
         stop(node);
-        List<String> after = FreeAddresses.find(1);
+        List<String> after = ReservedPorts.addresses(1);
         start("n1", after.get(0), after);
         assertEquals("0", value(after, "d", "SELECT COUNT(*) FROM t"));
     }
@@ -130,7 +131,7 @@ class ServerNodeTest {
             statement.execute("CREATE TABLE t (id INT PRIMARY KEY)");
             statement.execute("INSERT INTO t VALUES (1)");
         }
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         ServerNode node = start("shop", address.get(0), address);
         assertEquals("1", value(address, "shop", "SELECT COUNT(*) FROM t"));
         value(address, "shop", "INSERT INTO t VALUES (2)");
@@ -147,11 +148,11 @@ class ServerNodeTest {
 
     @Test
     void peersListMustMatchSizeOfCluster() throws Exception {
-        List<String> one = FreeAddresses.find(1);
+        List<String> one = ReservedPorts.addresses(1);
         ServerNode node = start("n1", one.get(0), one);
         value(one, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
         stop(node);
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         start("n1", three.get(0), three);
         String errorMessage = fatal.get(60, TimeUnit.SECONDS);
         assertTrue(
@@ -161,7 +162,7 @@ class ServerNodeTest {
 
     @Test
     void fileUrlRejectsDirectoryOfCluster() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             start("n" + i, three.get(i), three);
         }
@@ -179,7 +180,7 @@ class ServerNodeTest {
 
     @Test
     void invalidOptionsAreReportedImmediately() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         assertTrue(rejection("n", "127.0.0.1:1", three).contains("is not in --peers"));
         assertTrue(rejection("n", three.get(0), List.of(three.get(0), three.get(0)))
                 .contains("names a node twice"));
@@ -203,7 +204,7 @@ class ServerNodeTest {
 
     @Test
     void emptyDirectoryOfRegisteredNodeIsRejected() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             start("n" + i, three.get(i), three);
         }
@@ -218,8 +219,8 @@ class ServerNodeTest {
 
     @Test
     void wrongPeersListStopsNoNodeBeforeClusterStarts() throws Exception {
-        List<String> three = FreeAddresses.find(3);
-        List<String> others = FreeAddresses.find(1);
+        List<String> three = ReservedPorts.addresses(3);
+        List<String> others = ReservedPorts.addresses(1);
         start("n0", three.get(0), three);
         ServerNode mistyped = start("n1", three.get(1), List.of(three.get(0), three.get(1), others.get(0)));
         String waits = "";
@@ -268,7 +269,7 @@ class ServerNodeTest {
 
     @Test
     void nodeDropsMessagesWithForeignStoreId() throws Exception {
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         ServerNode node = start("n1", address.get(0), address);
         String at = address.get(0);
         awaitRegistered(at, 1, address);
@@ -339,7 +340,7 @@ class ServerNodeTest {
 
     @Test
     void handshakeRejectsOtherClusterStoreOrVersion() throws Exception {
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         start("n1", address.get(0), address);
         value(address, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
         String at = address.get(0);
@@ -372,7 +373,7 @@ class ServerNodeTest {
     void unreadableDirectoryIsRejectedUnchanged(String identity) throws Exception {
         Path data = Files.createDirectory(folder.resolve("n"));
         Files.writeString(data.resolve("FLOTILLA"), identity);
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         String errorMessage = rejection("n", address.get(0), address);
         assertTrue(errorMessage.contains(identity.contains("99") ? "newer version" : "is damaged"), errorMessage);
         assertEquals(identity, Files.readString(data.resolve("FLOTILLA")));
@@ -382,7 +383,7 @@ class ServerNodeTest {
     void nodeServesClientsDespiteInvalidMessages() throws Exception {
         long seed = Long.getLong("flotilla.seed", 20261129L);
         SplittableRandom random = new SplittableRandom(seed);
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         start("n1", address.get(0), address);
         value(address, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
         int port = Integer.parseInt(address.get(0).substring(address.get(0).lastIndexOf(':') + 1));

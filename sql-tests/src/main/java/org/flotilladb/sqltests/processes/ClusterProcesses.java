@@ -14,6 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.testkit.network.ReservedPorts;
 
 /** A cluster of node processes on loopback addresses, each with its own data directory. Used by one thread. */
 public final class ClusterProcesses implements AutoCloseable {
@@ -54,7 +55,7 @@ public final class ClusterProcesses implements AutoCloseable {
         this.options = List.copyOf(options);
         this.javaOptions = List.copyOf(javaOptions);
         this.first = count;
-        for (int port : FreePorts.find(count)) {
+        for (int port : ReservedPorts.ports(count)) {
             listens.add("127.0.0.1:" + port);
             addresses.add("127.0.0.1:" + port);
             nodes.add(null);
@@ -152,7 +153,7 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Finds a free port that no other node uses. The port of a stopped node also looks free. */
     private int newPort() throws IOException {
         while (true) {
-            int port = FreePorts.find(1).get(0);
+            int port = ReservedPorts.port();
             if (!listens.contains("127.0.0.1:" + port) && !agentPorts.contains(port)) {
                 return port;
             }

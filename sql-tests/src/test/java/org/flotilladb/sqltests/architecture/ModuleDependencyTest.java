@@ -44,7 +44,8 @@ class ModuleDependencyTest {
     private static final String REGION = "org.flotilladb.region..";
     private static final String TESTKIT = "org.flotilladb.testkit..";
     private static final String ENGINE = "org.flotilladb.engine..";
-    private static final String SERVER = "org.flotilladb.server..";
+    private static final String SERVER = "org.flotilladb.server.node..";
+    private static final String CLI = "org.flotilladb.server.cli..";
     private static final List<String> INTEGRATIONS =
             List.of("org.flotilladb.spring..", "org.flotilladb.flyway..", "org.flotilladb.liquibase..");
     private static final String SPRING = "org.springframework..";
@@ -59,7 +60,7 @@ class ModuleDependencyTest {
         List<String> allowed = new ArrayList<>(module.packages());
         allowed.addAll(module.mayUse());
         // Arrays of primitives have no package.
-        allowed.addAll(List.of("java..", "javax..", "jdk.net..", ""));
+        allowed.addAll(List.of("java..", "javax..", "jdk.net..", "org.jspecify.annotations", ""));
         classes()
                 .that(in(module.packages()))
                 .should()
@@ -221,8 +222,8 @@ class ModuleDependencyTest {
 
     @Test
     void onlyParentPomHasVersions() throws Exception {
-        for (String module :
-                List.of("raft", "proto", "region", "testkit", "engine", "driver", "server", "bundle", "sql-tests")) {
+        for (String module : List.of(
+                "raft", "proto", "region", "testkit", "engine", "driver", "server", "cli", "bundle", "sql-tests")) {
             String pom = Files.readString(root().resolve(module).resolve("pom.xml"));
             String own = pom.substring(pom.indexOf("</parent>"));
             assertTrue(!own.contains("<version>"), module + "/pom.xml has a version of its own");
@@ -258,6 +259,18 @@ class ModuleDependencyTest {
                         "server",
                         List.of(SERVER),
                         List.of(
+                                "org.flotilladb.driver..",
+                                ENGINE,
+                                REGION,
+                                PROTO,
+                                PROTOBUF,
+                                SLF4J,
+                                "com.sun.management..")),
+                new Module(
+                        "cli",
+                        List.of(CLI),
+                        List.of(
+                                SERVER,
                                 "org.flotilladb.driver..",
                                 ENGINE,
                                 REGION,

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.flotilladb.FlotillaDataSource;
-import org.flotilladb.sqltests.processes.FreePorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -38,7 +38,7 @@ class ApplicationClusterTest {
 
     @BeforeEach
     void startAllAtTheSameTime() throws Exception {
-        addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+        addresses = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             instances.add(start(i));
         }

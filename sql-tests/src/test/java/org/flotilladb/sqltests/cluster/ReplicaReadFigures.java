@@ -17,8 +17,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
-import org.flotilladb.sqltests.processes.FreePorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,8 +41,7 @@ class ReplicaReadFigures {
 
     @Test
     void measureReplicaReadsAndWritesUnderLeases(@TempDir Path folder) throws Exception {
-        List<String> addresses =
-                FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+        List<String> addresses = ReservedPorts.addresses(3);
         String file = "jdbc:flotilla:file:" + folder.resolve("file") + ";DB_CLOSE_DELAY=-1";
         List<String> urls = addresses.stream()
                 .map(address -> "jdbc:flotilla:node:" + folder.resolve(address.substring(10)) + ";LISTEN=" + address

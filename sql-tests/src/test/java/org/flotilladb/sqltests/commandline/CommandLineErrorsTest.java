@@ -21,8 +21,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
-import org.flotilladb.sqltests.processes.FreePorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,13 +92,13 @@ class CommandLineErrorsTest {
 
     @Test
     void unreachableClusterIsReported() throws Exception {
-        String address = "127.0.0.1:" + FreePorts.find(1).get(0);
+        String address = ReservedPorts.address();
         assertErrorMessage(shell("jdbc:flotilla://" + address + "/main"), address);
     }
 
     @Test
     void usedPortIsReported() throws Exception {
-        List<Integer> ports = FreePorts.find(3);
+        List<Integer> ports = ReservedPorts.ports(3);
         try (ServerSocket taken = new ServerSocket()) {
             taken.bind(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), ports.get(0)));
             assertErrorMessage(
@@ -134,7 +134,7 @@ class CommandLineErrorsTest {
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE t (id INT PRIMARY KEY)");
             assertErrorMessage(shell(url), "busy", "another process");
-            List<Integer> ports = FreePorts.find(3);
+            List<Integer> ports = ReservedPorts.ports(3);
             assertErrorMessage(server(data, ports.get(0), ports.subList(1, 3)), "busy", "another process");
             statement.execute("INSERT INTO t VALUES (1)");
         }
@@ -182,7 +182,7 @@ class CommandLineErrorsTest {
         Arrays.fill(bytes, (byte) 'x');
         Files.write(file, bytes);
         assertErrorMessage(shell(url), "damaged", "restore");
-        List<Integer> ports = FreePorts.find(1);
+        List<Integer> ports = ReservedPorts.ports(1);
         assertErrorMessage(server(data, ports.get(0), List.of()), "damaged", "restore");
     }
 

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
-import org.flotilladb.sqltests.processes.FreePorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -181,7 +181,7 @@ class CommandScriptTest {
 
     @Test
     void sigtermToScriptStopsServer() throws Exception {
-        String address = "127.0.0.1:" + FreePorts.find(1).get(0);
+        String address = ReservedPorts.address();
         List<String> command =
                 command("server", "--data", folder.resolve("n1").toString(), "--listen", address, "--peers", address);
         for (int round = 1; round <= 2; round++) {
@@ -210,9 +210,9 @@ class CommandScriptTest {
                 echo called >>'FOLDER/calls'
                 echo 'the build talks'
                 MORE
-                mkdir -p server/target
-                cp 'FOLDER/empty.jar' server/target/flotilla-server-0.1.jar
-                cp 'FOLDER/classpath' server/target/flotilla.classpath
+                mkdir -p cli/target
+                cp 'FOLDER/empty.jar' cli/target/flotilla-cli-0.1.jar
+                cp 'FOLDER/classpath' cli/target/flotilla.classpath
                 """.replace("VERSION", version)
                 .replace("FOLDER", folder.toString())
                 .replace("MORE", more));

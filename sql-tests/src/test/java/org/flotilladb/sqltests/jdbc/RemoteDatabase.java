@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.StringJoiner;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.sqltests.processes.FreePorts;
+import org.flotilladb.testkit.network.ReservedPorts;
 
 /** A node in this process that its clients reach over the network, and an H2 database to compare it with. */
 final class RemoteDatabase implements AutoCloseable {
@@ -25,7 +25,7 @@ final class RemoteDatabase implements AutoCloseable {
     private final String url;
 
     RemoteDatabase(Path folder) throws IOException, SQLException {
-        String address = "127.0.0.1:" + FreePorts.find(1).get(0);
+        String address = ReservedPorts.address();
         node = ServerNode.start(NodeOptions.of(folder.resolve("n1"), address), problem -> {}, notice -> {});
         url = "jdbc:flotilla://" + address + "/d";
         flotilla = connect();

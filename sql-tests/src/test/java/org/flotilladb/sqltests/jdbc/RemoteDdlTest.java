@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.sqltests.processes.FreePorts;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,7 +46,7 @@ class RemoteDdlTest {
 
     @BeforeEach
     void open(@TempDir Path folder) throws Exception {
-        int port = FreePorts.find(1).get(0);
+        int port = ReservedPorts.port();
         node = ServerNode.start(NodeOptions.of(folder.resolve("n1"), "127.0.0.1:" + port), problem -> {}, notice -> {});
         connection = DriverManager.getConnection("jdbc:flotilla://127.0.0.1:" + port + "/d");
         statement = connection.createStatement();

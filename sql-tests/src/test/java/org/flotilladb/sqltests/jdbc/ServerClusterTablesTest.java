@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.sqltests.processes.FreePorts;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,7 @@ class ServerClusterTablesTest {
 
     @BeforeEach
     void start() throws Exception {
-        addresses = FreePorts.find(3).stream()
+        addresses = ReservedPorts.ports(3).stream()
                 .sorted()
                 .map(port -> "127.0.0.1:" + port)
                 .toList();

@@ -1,4 +1,4 @@
-package org.flotilladb.server.node;
+package org.flotilladb.server.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,11 +22,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.FlotillaDataSource;
-import org.flotilladb.server.cli.CapturedMain;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
+import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,7 +70,7 @@ class SecureClusterTest {
 
     @Test
     void initialPasswordCreatesAdministrator() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         assertRejected(node, "main", "SA", "wrong", "rong user name or password");
         assertRejected(node, "main", "OTHER", "first", "no administrator yet");
         assertEquals("SA", value(node, "main", "SA", "first", "SELECT CURRENT_USER"));
@@ -92,7 +94,7 @@ class SecureClusterTest {
 
     @Test
     void auditLogHasDdlAndGrantsWithoutPasswords() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         Logger audit = (Logger) LoggerFactory.getLogger("org.flotilladb.audit");
         ListAppender<ILoggingEvent> events = new ListAppender<>();
         events.start();
@@ -126,7 +128,7 @@ class SecureClusterTest {
 
     @Test
     void usersReachOnlyTheirDatabase() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE TABLE t (id INT PRIMARY KEY)");
         value(node, "shop", "SA", "first", "CREATE USER app PASSWORD 'secret' ADMIN");
         assertEquals("1", value(node, "shop", "app", "secret", "CREATE TABLE t (id INT PRIMARY KEY); SELECT 1"));
@@ -140,7 +142,7 @@ class SecureClusterTest {
 
     @Test
     void onlyAdministratorsOfTheClusterAllowCode() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE TABLE t (id INT PRIMARY KEY)");
         value(node, "shop", "SA", "first", "CREATE USER app PASSWORD 'secret' ADMIN");
         String alias = "CREATE ALIAS hex FOR 'java.lang.Integer.toHexString'";
@@ -161,7 +163,7 @@ class SecureClusterTest {
 
     @Test
     void commandAllowsCodeThatTheCatalogContains() throws Exception {
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         try (ServerNode open = ServerNode.start(
                         NodeOptions.of(folder.resolve("n1"), address.get(0)).withPeers(address),
                         failure -> {},
@@ -183,7 +185,7 @@ class SecureClusterTest {
 
     @Test
     void protectedDatabaseRejectsInitInUrl() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         String url = "jdbc:flotilla://" + node + "/main;CA=" + certificates.resolve("ca.crt") + ";INIT=SELECT 1";
         assertNotAllowed("INIT in a URL", () -> value(url, "SA", "first", "SELECT 1"));
     }
@@ -201,7 +203,7 @@ class SecureClusterTest {
 
     @Test
     void applicationNodeWithCertificatesProtectsItsDatabases() throws Exception {
-        String address = FreeAddresses.find(1).get(0);
+        String address = ReservedPorts.address();
         String url = "jdbc:flotilla:node:" + folder.resolve("n1") + ";LISTEN=" + address + ";CERTS="
                 + certificates.resolve("localhost");
         try (FlotillaDataSource source = new FlotillaDataSource(url, "SA", "secret");
@@ -219,7 +221,7 @@ class SecureClusterTest {
 
     @Test
     void certificateOpensSession() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), null).get(0);
+        String node = start("n1", ReservedPorts.addresses(1), null).get(0);
         String url = "jdbc:flotilla://" + node + "/main;CERTS=" + certificates;
         assertEquals("SA", value(url + "/client-SA", "", "", "SELECT CURRENT_USER"));
         value(url + "/client-SA", "", "", "CREATE USER app PASSWORD 'secret'");
@@ -232,7 +234,7 @@ class SecureClusterTest {
 
     @Test
     void usersOfUnprotectedClusterKeepTheirPasswords() throws Exception {
-        List<String> address = FreeAddresses.find(1);
+        List<String> address = ReservedPorts.addresses(1);
         ServerNode open = ServerNode.start(
                 NodeOptions.of(folder.resolve("n1"), address.get(0)).withPeers(address), failure -> {}, notice -> {});
         try (Connection first = DriverManager.getConnection(
@@ -251,7 +253,7 @@ class SecureClusterTest {
 
     @Test
     void applicationServesClientsThatLogIn() throws Exception {
-        String address = FreeAddresses.find(1).get(0);
+        String address = ReservedPorts.address();
         String url = "jdbc:flotilla:node:" + folder.resolve("application") + ";LISTEN=" + address + ";CERTS="
                 + certificates.resolve("localhost");
         FlotillaDataSource application = new FlotillaDataSource();
@@ -270,7 +272,7 @@ class SecureClusterTest {
 
     @Test
     void nodesJoinOnlyWithCertificateOfCluster() throws Exception {
-        String node = start("n1", FreeAddresses.find(1), "first").get(0);
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE TABLE t (id INT PRIMARY KEY)");
         Path foreign = folder.resolve("foreign");
         new ClusterCertificates(foreign, Clock.systemUTC())
@@ -285,7 +287,7 @@ class SecureClusterTest {
 
     private ServerNode join(String name, String node, Path directory) throws Exception {
         ServerNode joined = ServerNode.start(
-                NodeOptions.of(folder.resolve(name), FreeAddresses.find(1).get(0))
+                NodeOptions.of(folder.resolve(name), ReservedPorts.address())
                         .withJoin(List.of(node))
                         .withJoinTimeoutMs(10_000)
                         .withSecurity(NodeSecurity.of(directory, false, null)),
@@ -297,8 +299,8 @@ class SecureClusterTest {
 
     @Test
     void statusWarnsOfExpiryAndOfMissingProtection() throws Exception {
-        String secured = start("n1", FreeAddresses.find(1), "first").get(0);
-        String open = FreeAddresses.find(1).get(0);
+        String secured = start("n1", ReservedPorts.addresses(1), "first").get(0);
+        String open = ReservedPorts.address();
         nodes.add(ServerNode.start(
                 NodeOptions.of(folder.resolve("n2"), open).withSecurity(NodeSecurity.of(null, true, null)),
                 failure -> {},
@@ -330,7 +332,7 @@ class SecureClusterTest {
     }
 
     private List<String> start3() throws Exception {
-        List<String> three = FreeAddresses.find(3);
+        List<String> three = ReservedPorts.addresses(3);
         for (int i = 0; i < 3; i++) {
             start("n" + i, three.get(i), three, "first");
         }

@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
-import org.flotilladb.server.node.FreeAddresses;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class UnavailableClusterTest {
 
     @BeforeEach
     void findAddresses() throws IOException {
-        addresses.addAll(FreeAddresses.find(3));
+        addresses.addAll(ReservedPorts.addresses(3));
     }
 
     private void start(int node) {

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.flotilladb.server.node.FreeAddresses;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class RecoverCommandTest {
 
     @BeforeEach
     void startCluster() throws Exception {
-        addresses.addAll(FreeAddresses.find(3));
+        addresses.addAll(ReservedPorts.addresses(3));
         for (int i = 0; i < 3; i++) {
             start(i, "n" + i);
         }
