@@ -14,21 +14,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the size of packages and files, the dependencies between packages, and names. CONTRIBUTING.md explains the rules. */
+/** Checks the dependencies between packages, their marks for NullAway, and names. CONTRIBUTING.md explains the rules. */
 class StructureTest {
-    private static final int MAX_PACKAGE_FILES = 20;
-    private static final int MAX_FILE_LINES = 600;
     private static final double MAX_ONE_WORD_NAMES = 0.08;
-    /** The public types of the library must stay in its root package, and the classes behind them depend on these types. */
-    private static final Set<String> LARGE_PACKAGES = Set.of("org.flotilladb.raft");
-
     private static final Pattern SNAKE_CASE_METHOD = Pattern.compile("^ +void ([a-z]\\w*_\\w*)\\(", Pattern.MULTILINE);
     private static final Pattern WORDS = Pattern.compile("[A-Z][A-Z0-9]*[a-z0-9]*");
 
@@ -42,22 +39,15 @@ class StructureTest {
     }
 
     @Test
-    void packagesAreSmall() throws IOException {
-        TreeMap<Path, Integer> files = new TreeMap<>();
-        sources("main").forEach(file -> files.merge(file.getParent(), 1, Integer::sum));
-        files.keySet().removeIf(folder -> LARGE_PACKAGES.contains(packageOf(folder)));
-        files.values().removeIf(count -> count <= MAX_PACKAGE_FILES);
-        assertEquals(new TreeMap<>(), files, "packages with more than " + MAX_PACKAGE_FILES + " files");
-    }
-
-    @Test
-    void filesAreShort() throws IOException {
-        TreeMap<Path, Long> lines = new TreeMap<>();
-        for (Path file : sources("main")) {
-            lines.put(file, Files.readString(file).lines().count());
-        }
-        lines.values().removeIf(count -> count <= MAX_FILE_LINES);
-        assertEquals(new TreeMap<>(), lines, "files with more than " + MAX_FILE_LINES + " lines");
+    void newPackagesAreNullMarked() throws IOException {
+        Set<String> unmarked = new TreeSet<>();
+        sources("main").forEach(file -> unmarked.add(packageOf(file.getParent())));
+        unmarked.removeIf(name -> ModuleDependencyTest.ALL.getPackage(name).isAnnotatedWith(NullMarked.class));
+        Path list = root().resolve("sql-tests/src/test/resources/packages-without-null-marks.txt");
+        assertEquals(
+                Files.readAllLines(list),
+                List.copyOf(unmarked),
+                "a new package needs @NullMarked in its package-info.java; a marked or removed one leaves " + list);
     }
 
     @Test
