@@ -27,6 +27,7 @@ import org.flotilladb.server.node.access.NodeSecurity;
  *     node
  * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
  * @param role what the Store of the node does for the cluster
+ * @param timing the timers of the node
  */
 public record NodeOptions(
         Path data,
@@ -40,7 +41,8 @@ public record NodeOptions(
         NodeSecurity security,
         boolean acceptLostLog,
         boolean replaceLost,
-        StoreRole role) {
+        StoreRole role,
+        NodeTiming timing) {
     private static final long JOIN_TIMEOUT_MS = 30_000;
 
     /**
@@ -60,7 +62,8 @@ public record NodeOptions(
                 NodeSecurity.of(null, false, null),
                 false,
                 false,
-                StoreRole.SERVER);
+                StoreRole.SERVER,
+                NodeTiming.DEFAULT);
     }
 
     public NodeOptions withAdvertise(String address) {
@@ -108,6 +111,10 @@ public record NodeOptions(
         return with(copy -> copy.role = other);
     }
 
+    public NodeOptions withTiming(NodeTiming other) {
+        return with(copy -> copy.timing = other);
+    }
+
     private NodeOptions with(Consumer<Copy> change) {
         Copy copy = new Copy(this);
         change.accept(copy);
@@ -128,6 +135,7 @@ public record NodeOptions(
         private boolean acceptLostLog;
         private boolean replaceLost;
         private StoreRole role;
+        private NodeTiming timing;
 
         Copy(NodeOptions options) {
             data = options.data;
@@ -142,6 +150,7 @@ public record NodeOptions(
             acceptLostLog = options.acceptLostLog;
             replaceLost = options.replaceLost;
             role = options.role;
+            timing = options.timing;
         }
 
         NodeOptions toOptions() {
@@ -157,7 +166,8 @@ public record NodeOptions(
                     security,
                     acceptLostLog,
                     replaceLost,
-                    role);
+                    role,
+                    timing);
         }
     }
 }

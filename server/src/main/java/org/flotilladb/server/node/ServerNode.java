@@ -29,7 +29,6 @@ import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
-import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LogStore;
@@ -178,7 +177,7 @@ public final class ServerNode implements AutoCloseable {
             NettyTransport transport = keep(new NettyTransport(threads, policy, security.client(), () -> {}));
             DiskQuota disk = new DiskQuota(directory, limits.diskBytes());
             store = new Store(
-                    StoreSettings.of(nodeId, peers, GroupSettings.DEFAULT, true)
+                    StoreSettings.of(nodeId, peers, options.timing().groups(), true)
                             .withCommits(CommitSettings.syncedBy(
                                     syncs, Runtime.getRuntime().availableProcessors()))
                             .withBackground(background)
@@ -204,9 +203,11 @@ public final class ServerNode implements AutoCloseable {
             keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests(true)));
             store.start();
             missing = new MissingNodes(transport, () -> others(own, data));
-            founding = keep(FoundingMonitor.watch(scheduler, this::hasCluster, missing, notice));
+            founding = keep(FoundingMonitor.watch(
+                    scheduler, options.timing().foundingCheckMs(), this::hasCluster, missing, notice));
             majority = keep(new MajorityMonitor(
                             scheduler,
+                            options.timing().majorityCheckMs(),
                             store::placementSilentMs,
                             this::otherNodes,
                             missing::find,

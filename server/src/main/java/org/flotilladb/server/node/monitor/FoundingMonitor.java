@@ -7,9 +7,8 @@ import org.flotilladb.region.runtime.Scheduler;
 
 /** Reports which nodes a new cluster waits for, until the cluster has started. */
 public final class FoundingMonitor implements AutoCloseable {
-    private static final long CHECK_INTERVAL_NS = 3_000_000_000L;
-
     private final Scheduler scheduler;
+    private final long intervalNs;
     private final BooleanSupplier hasStarted;
     private final MissingNodes missing;
     private final Consumer<String> notice;
@@ -17,16 +16,25 @@ public final class FoundingMonitor implements AutoCloseable {
     private volatile boolean closed;
 
     private FoundingMonitor(
-            Scheduler scheduler, BooleanSupplier hasStarted, MissingNodes missing, Consumer<String> notice) {
+            Scheduler scheduler,
+            long intervalMs,
+            BooleanSupplier hasStarted,
+            MissingNodes missing,
+            Consumer<String> notice) {
         this.scheduler = scheduler;
+        this.intervalNs = intervalMs * 1_000_000;
         this.hasStarted = hasStarted;
         this.missing = missing;
         this.notice = notice;
     }
 
     public static FoundingMonitor watch(
-            Scheduler scheduler, BooleanSupplier hasStarted, MissingNodes missing, Consumer<String> notice) {
-        FoundingMonitor watch = new FoundingMonitor(scheduler, hasStarted, missing, notice);
+            Scheduler scheduler,
+            long intervalMs,
+            BooleanSupplier hasStarted,
+            MissingNodes missing,
+            Consumer<String> notice) {
+        FoundingMonitor watch = new FoundingMonitor(scheduler, intervalMs, hasStarted, missing, notice);
         watch.scheduleCheck();
         return watch;
     }
@@ -41,7 +49,7 @@ public final class FoundingMonitor implements AutoCloseable {
 
     private void scheduleCheck() {
         if (!closed && !hasStarted.getAsBoolean()) {
-            scheduler.schedule(CHECK_INTERVAL_NS, () -> missing.find().thenAccept(found -> report(found.missing())));
+            scheduler.schedule(intervalNs, () -> missing.find().thenAccept(found -> report(found.missing())));
         }
     }
 

@@ -18,7 +18,6 @@ import org.flotilladb.server.node.monitor.MissingNodes.Found;
  * return is reported once. Keeps what it found last, for requests for the status of this node.
  */
 public final class MajorityMonitor implements AutoCloseable {
-    private static final long CHECK_INTERVAL_NS = 5_000_000_000L;
     /** The first check runs early, so that the status is complete soon after the start. */
     private static final long FIRST_CHECK_NS = 1_000_000_000L;
     /**
@@ -30,6 +29,7 @@ public final class MajorityMonitor implements AutoCloseable {
     private static final long MAX_SILENT_MS = 20_000;
 
     private final Scheduler scheduler;
+    private final long intervalNs;
     private final LongSupplier placementSilentMs;
     private final Supplier<CompletableFuture<List<String>>> others;
     private final Function<Collection<String>, CompletableFuture<Found>> find;
@@ -47,6 +47,7 @@ public final class MajorityMonitor implements AutoCloseable {
     private volatile boolean closed;
 
     /**
+     * @param intervalMs the pause between two checks
      * @param placementSilentMs for how long the Placement Driver's leader has not answered this node
      * @param others the addresses of all other nodes; empty before the cluster has started
      * @param find asks nodes whether they answer
@@ -54,20 +55,22 @@ public final class MajorityMonitor implements AutoCloseable {
      */
     public MajorityMonitor(
             Scheduler scheduler,
+            long intervalMs,
             LongSupplier placementSilentMs,
             Supplier<CompletableFuture<List<String>>> others,
             Function<Collection<String>, CompletableFuture<Found>> find,
             Consumer<String> log) {
         this.scheduler = scheduler;
+        this.intervalNs = intervalMs * 1_000_000;
         this.placementSilentMs = placementSilentMs;
         this.others = others;
         this.find = find;
         this.log = log;
     }
 
-    /** Starts the checks, which run every few seconds until this monitor is closed. */
+    /** Starts the checks, which run until this monitor is closed. */
     public MajorityMonitor start() {
-        scheduleCheck(FIRST_CHECK_NS);
+        scheduleCheck(Math.min(FIRST_CHECK_NS, intervalNs));
         return this;
     }
 
@@ -78,7 +81,7 @@ public final class MajorityMonitor implements AutoCloseable {
                     () -> others.get()
                             .thenCompose(find)
                             .thenAccept(this::check)
-                            .whenComplete((done, failure) -> scheduleCheck(CHECK_INTERVAL_NS)));
+                            .whenComplete((done, failure) -> scheduleCheck(intervalNs)));
         }
     }
 

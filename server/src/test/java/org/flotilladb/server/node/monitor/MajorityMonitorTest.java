@@ -38,6 +38,7 @@ class MajorityMonitorTest {
 
     private final MajorityMonitor watch = new MajorityMonitor(
                     scheduler,
+                    5000,
                     () -> silentMs,
                     () -> CompletableFuture.completedFuture(List.copyOf(others)),
                     asked -> CompletableFuture.completedFuture(new Found(List.copyOf(asked), new TreeMap<>(down))),
