@@ -34,7 +34,10 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <test.forks>1</test.forks>
+    <test.forks>2</test.forks>
+    <!-- For the tests of one JVM whose execution mode is CONCURRENT. -->
+    <test.threads>2</test.threads>
+    <test.mode>same_thread</test.mode>
 
     <h2.version>2.5.252</h2.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
@@ -70,7 +73,8 @@
     <!-- Most tests end before the optimizing compiler (level 4) pays off. Simulations and measurements use it. -->
     <test.compilerLevel>1</test.compilerLevel>
     <test.argLine>-Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
-    <test.excludedGroups>slow,container,history,figures,bugs</test.excludedGroups>
+    <!-- .ci/run and .ci/campaign run the tests with these tags. -->
+    <test.excludedGroups>process,timers,simulation,conformance,slow,container,history,figures,bugs</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>false</spotless.check.skip>
   </properties>
@@ -165,6 +169,15 @@
           <trimStackTrace>false</trimStackTrace>
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excludedGroups}</excludedGroups>
+          <properties>
+            <configurationParameters>
+              junit.jupiter.execution.parallel.enabled = true
+              junit.jupiter.execution.parallel.mode.default = ${test.mode}
+              junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
+              junit.jupiter.execution.parallel.config.strategy = fixed
+              junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.threads}
+            </configurationParameters>
+          </properties>
           <systemPropertyVariables>
             <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
             <user.timezone>UTC</user.timezone>
@@ -190,7 +203,9 @@
       <id>lint</id>
       <activation><property><name>!fast</name></property></activation>
       <properties>
-        <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* -XepDisableWarningsInGeneratedCode -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
+        <!-- Warnings fail no build and take a third of its time. -Derrorprone.warnings= shows them. -->
+        <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
+        <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* ${errorprone.warnings} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
       </properties>
       <build>
         <plugins>
@@ -243,6 +258,12 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- A test that is selected by name runs whatever its tag is. -->
+      <id>named-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><test.excludedGroups /></properties>
     </profile>
     <profile>
       <id>fast</id>

@@ -25,6 +25,11 @@
     </resources>
     <plugins>
       <plugin>
+        <!-- A second build would otherwise find the shaded jar up to date, and shade it again. -->
+        <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
+        <configuration><forceCreation>true</forceCreation></configuration>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>

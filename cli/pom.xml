@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Its tests mostly wait for nodes, not for the processor. -->
-    <test.forks>3</test.forks>
+    <test.forks>4</test.forks>
     <module.name>org.flotilladb.server.cli</module.name>
   </properties>
 

@@ -11,7 +11,10 @@
   <name>Flotilla :: driver</name>
   <description>JDBC: driver, URLs, DataSources.</description>
 
-  <properties><module.name>org.flotilladb.driver</module.name></properties>
+  <properties>
+    <test.forks>1</test.forks>
+    <module.name>org.flotilladb.driver</module.name>
+  </properties>
 
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId></dependency>

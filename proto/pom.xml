@@ -11,7 +11,10 @@
   <name>Flotilla :: proto</name>
   <description>The wire: protobuf messages, the Transport interface and Netty framing.</description>
 
-  <properties><module.name>org.flotilladb.proto</module.name></properties>
+  <properties>
+    <test.forks>1</test.forks>
+    <module.name>org.flotilladb.proto</module.name>
+  </properties>
 
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>

@@ -11,7 +11,10 @@
   <name>Flotilla :: raft</name>
   <description>The Raft library: pure, without threads, clock, network or disk.</description>
 
-  <properties><module.name>org.flotilladb.raft</module.name></properties>
+  <properties>
+    <test.forks>1</test.forks>
+    <module.name>org.flotilladb.raft</module.name>
+  </properties>
 
   <dependencies>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>

@@ -13,7 +13,9 @@
 
   <properties>
     <!-- Its tests mostly wait for nodes, not for the processor. -->
-    <test.forks>3</test.forks>
+    <test.forks>1</test.forks>
+    <test.mode>concurrent</test.mode>
+    <test.threads>6</test.threads>
     <module.name>org.flotilladb.server</module.name>
   </properties>
 

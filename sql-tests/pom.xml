@@ -13,7 +13,7 @@
 
   <properties>
     <!-- Many of its tests wait for locks and for other processes. -->
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

@@ -9,7 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Properties;
@@ -51,16 +52,16 @@ class DriverTest {
 
     @Test
     void unreachableClusterFailsAfterLoginTimeout() throws IOException {
-        int port;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = socket.getLocalPort();
+        try (Socket deaf = new Socket()) {
+            deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            int port = deaf.getLocalPort();
+            String url = "jdbc:flotilla://127.0.0.1:" + port + "/x;OPERATION_TIMEOUT_MS=300";
+            SQLException e = assertThrows(SQLException.class, () -> DriverManager.getConnection(url));
+            assertEquals("08001", e.getSQLState());
+            assertTrue(e.getMessage().contains("127.0.0.1:" + port), e.getMessage());
+            assertTrue(e.getMessage().contains("0.3 s"), e.getMessage());
+            assertTrue(e.getMessage().contains("check that its nodes run"), e.getMessage());
         }
-        String url = "jdbc:flotilla://127.0.0.1:" + port + "/x;OPERATION_TIMEOUT_MS=300";
-        SQLException e = assertThrows(SQLException.class, () -> DriverManager.getConnection(url));
-        assertEquals("08001", e.getSQLState());
-        assertTrue(e.getMessage().contains("127.0.0.1:" + port), e.getMessage());
-        assertTrue(e.getMessage().contains("0.3 s"), e.getMessage());
-        assertTrue(e.getMessage().contains("check that its nodes run"), e.getMessage());
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.opentest4j.TestAbortedException;
  * output of interaction except for log lines.
  */
 @DisplayName("Conformance with the test suites of another library")
+@Tag("conformance")
 class ConformanceTest {
 
     private record Suite(

@@ -58,24 +58,12 @@ public final class H2ScriptRunner {
         }
     }
 
-    /**
-     * Returns the directory of the scripts, or null. The property {@code flotilla.conformance.h2} contains this
-     * directory, and {@code flotilla.conformance} or the variable FLOTILLA_CONFORMANCE its parent. The default is
-     * {@code ../shared/conformance}.
-     */
+    /** Returns the directory of the scripts, which the property {@code flotilla.conformance.h2} names. */
     public static Optional<Path> findFolder() {
-        String own = System.getProperty("flotilla.conformance.h2", "");
-        String above = System.getProperty("flotilla.conformance", System.getenv("FLOTILLA_CONFORMANCE"));
-        Path root = Path.of(System.getProperty("flotilla.root", "."));
-        Path folder;
-        if (!own.isEmpty()) {
-            folder = root.resolve(own);
-        } else if (above != null && !above.isEmpty()) {
-            folder = root.resolve(above).resolve("h2-scripts");
-        } else {
-            folder = root.resolve("../shared/conformance/h2-scripts");
-        }
-        return Files.isDirectory(folder) ? Optional.of(folder.toAbsolutePath().normalize()) : Optional.empty();
+        return Optional.ofNullable(System.getProperty("flotilla.conformance.h2"))
+                .map(Path.of(System.getProperty("flotilla.root", "."))::resolve)
+                .filter(Files::isDirectory)
+                .map(folder -> folder.toAbsolutePath().normalize());
     }
 
     /** Runs all files whose path contains {@code part}, sorted by name. */

@@ -27,6 +27,7 @@ class FileKillTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
 
     @Test
+    @Tag("process")
     void acknowledgedTransactionsSurviveThreeKills(@TempDir Path folder) throws Exception {
         killAgainAndAgain(folder, 3);
     }

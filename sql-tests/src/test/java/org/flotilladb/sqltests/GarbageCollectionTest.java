@@ -10,6 +10,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** MVCC garbage collection removes overwritten versions, but keeps those that an open transaction can read. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("timers")
 class GarbageCollectionTest {
     private static final int ROWS = 10;
     private static final int UPDATES = 1000;

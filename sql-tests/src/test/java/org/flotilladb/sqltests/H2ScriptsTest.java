@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Optional;
 import org.flotilladb.sqltests.scripts.ScriptResult;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the SQL test scripts of H2, which are not part of this project. Skipped if they are missing. */
+@Tag("conformance")
 class H2ScriptsTest {
     /** The missing features are spatial indexes, and listings that show the schema of Flotilla's functions. */
     /** The others include the two-phase commit of H2, which Flotilla rejects. */

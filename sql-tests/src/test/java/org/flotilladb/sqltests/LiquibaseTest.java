@@ -19,11 +19,13 @@ import liquibase.database.jvm.JdbcConnection;
 import liquibase.resource.DirectoryResourceAccessor;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Several instances of an application migrate an empty database concurrently. */
+@Tag("process")
 class LiquibaseTest {
     private static final int INSTANCES = 4;
     private static final int ROUNDS = 3;

@@ -12,6 +12,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The use of databases during the shutdown of a process, and the threads and hooks that remain while the process
  * continues.
  */
+@Tag("process")
 class ProcessShutdownTest {
     private static final long TIMEOUT_MS = 120_000;
 

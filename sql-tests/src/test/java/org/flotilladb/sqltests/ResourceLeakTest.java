@@ -25,6 +25,7 @@ class ResourceLeakTest {
     Path directory;
 
     @Test
+    @Tag("process")
     void repeatedUseLeaksNoObjects() throws IOException {
         assertNothingLeft(20, 20);
     }

@@ -15,9 +15,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A process ends while its threads read and write. The database closes without a crash. */
+@Tag("process")
 class ShutdownUnderLoadTest {
     private static final int ROWS = 2000;
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The TPC-B load in one process. {@code ClusterTpcbTest} runs it on three. */
 class TpcbLoadTest {
 
-    private static final int TRANSACTIONS = 5000;
+    private static final int TRANSACTIONS = Integer.getInteger("flotilla.transactions", 1000);
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
 
     @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
  * The command {@code cluster} on a database with four Stores in this process. Each Region has replicas on three of
  * them.
  */
-@Timeout(120)
+@Timeout(300)
 class ClusterCommandTest {
     private static final AtomicInteger NAMES = new AtomicInteger();
 

@@ -4,33 +4,24 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The selection of a database if a command receives only the addresses of a cluster. */
-@Timeout(120)
+@Timeout(300)
 class ClusterDatabasesTest {
     @TempDir
     private Path folder;
 
-    private String address;
+    private final String address = ReservedPorts.address();
     private ServerNode node;
-
-    @BeforeEach
-    void findAddress() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + socket.getLocalPort();
-        }
-    }
 
     private void serve(String directory) {
         node = ServerNode.start(NodeOptions.of(folder.resolve(directory), address), problem -> {}, notice -> {});

@@ -8,6 +8,7 @@ import java.io.File;
 import java.util.List;
 import org.flotilladb.testkit.simulation.SimulationRunner;
 import org.flotilladb.testkit.simulation.SimulationSettings;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -134,6 +135,7 @@ class MainTest {
     }
 
     @Test
+    @Tag("simulation")
     void simulationIsReproducibleBySeed() {
         CapturedMain run = CapturedMain.run("simulate", "--seed", "7");
         assertEquals(0, run.code(), run.err());

@@ -11,6 +11,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three nodes in this process that loses two of them. */
-@Timeout(240)
+@Timeout(300)
 class RecoverCommandTest {
     @TempDir
     private Path folder;
@@ -47,6 +48,7 @@ class RecoverCommandTest {
 
     private void start(int node, String directory) {
         NodeOptions options = NodeOptions.of(folder.resolve(directory), addresses.get(node))
+                .withTiming(NodeTiming.FAST)
                 .withPeers(addresses)
                 .withLostReplaced(true);
         nodes.put(node, ServerNode.start(options, fatal::add, notice -> {}));

@@ -25,6 +25,7 @@ import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
 import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.NodeStartException;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Clusters with certificates: accepted and rejected logins, and the databases that each user reaches. */
-@Timeout(180)
+@Timeout(300)
 class SecureClusterTest {
     private static final String REJECTED = "28000";
     private static final String ALLOW_JAVA =
@@ -165,7 +166,9 @@ class SecureClusterTest {
     void commandAllowsCodeThatTheCatalogContains() throws Exception {
         List<String> address = ReservedPorts.addresses(1);
         try (ServerNode open = ServerNode.start(
-                        NodeOptions.of(folder.resolve("n1"), address.get(0)).withPeers(address),
+                        NodeOptions.of(folder.resolve("n1"), address.get(0))
+                                .withTiming(NodeTiming.FAST)
+                                .withPeers(address),
                         failure -> {},
                         notice -> {});
                 Connection first =
@@ -236,7 +239,11 @@ class SecureClusterTest {
     void usersOfUnprotectedClusterKeepTheirPasswords() throws Exception {
         List<String> address = ReservedPorts.addresses(1);
         ServerNode open = ServerNode.start(
-                NodeOptions.of(folder.resolve("n1"), address.get(0)).withPeers(address), failure -> {}, notice -> {});
+                NodeOptions.of(folder.resolve("n1"), address.get(0))
+                        .withTiming(NodeTiming.FAST)
+                        .withPeers(address),
+                failure -> {},
+                notice -> {});
         try (Connection first = DriverManager.getConnection(
                         "jdbc:flotilla://" + address.get(0) + "/main", "admin", "old secret");
                 Statement statement = first.createStatement()) {
@@ -288,6 +295,7 @@ class SecureClusterTest {
     private ServerNode join(String name, String node, Path directory) throws Exception {
         ServerNode joined = ServerNode.start(
                 NodeOptions.of(folder.resolve(name), ReservedPorts.address())
+                        .withTiming(NodeTiming.FAST)
                         .withJoin(List.of(node))
                         .withJoinTimeoutMs(10_000)
                         .withSecurity(NodeSecurity.of(directory, false, null)),
@@ -302,7 +310,9 @@ class SecureClusterTest {
         String secured = start("n1", ReservedPorts.addresses(1), "first").get(0);
         String open = ReservedPorts.address();
         nodes.add(ServerNode.start(
-                NodeOptions.of(folder.resolve("n2"), open).withSecurity(NodeSecurity.of(null, true, null)),
+                NodeOptions.of(folder.resolve("n2"), open)
+                        .withTiming(NodeTiming.FAST)
+                        .withSecurity(NodeSecurity.of(null, true, null)),
                 failure -> {},
                 notice -> {}));
 
@@ -347,6 +357,7 @@ class SecureClusterTest {
     private void start(String name, String address, List<String> peers, String password) {
         nodes.add(ServerNode.start(
                 NodeOptions.of(folder.resolve(name), address)
+                        .withTiming(NodeTiming.FAST)
                         .withPeers(peers)
                         .withSecurity(NodeSecurity.of(certificates.resolve("localhost"), false, password)),
                 failure -> {},

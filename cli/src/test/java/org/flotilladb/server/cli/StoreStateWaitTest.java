@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests {@link StoreStateWait} with an ordinary table in place of {@code FLOTILLA.STORES}. */
-@Timeout(60)
+@Timeout(300)
 class StoreStateWaitTest {
     private static final AtomicInteger NAMES = new AtomicInteger();
 

@@ -8,9 +8,12 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
 import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.testkit.network.ReservedPorts;
@@ -21,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The output of {@code status} and {@code check} for a cluster that serves no statements. */
-@Timeout(180)
+@Timeout(300)
 class UnavailableClusterTest {
     @TempDir
     private Path folder;
@@ -35,7 +38,8 @@ class UnavailableClusterTest {
     }
 
     private void start(int node) {
-        NodeOptions options = NodeOptions.of(folder.resolve("n" + node), addresses.get(node));
+        NodeOptions options =
+                NodeOptions.of(folder.resolve("n" + node), addresses.get(node)).withTiming(NodeTiming.FAST);
         nodes.add(ServerNode.start(options.withPeers(addresses), problem -> {}, notice -> {}));
     }
 
@@ -62,11 +66,8 @@ class UnavailableClusterTest {
             nodes.remove(1).close();
         }
         String last = addresses.get(0);
-        CapturedMain status = CapturedMain.run("status", all);
-        while (!status.out().contains(last + "\tmissing_nodes\t")) {
-            // The node has not checked the other nodes since they stopped.
-            status = CapturedMain.run("status", all);
-        }
+        // The node reports the other nodes after its next check.
+        CapturedMain status = await(run -> run.out().contains(last + "\tmissing_nodes\t"), "status", all);
         assertEquals(1, status.code());
         assertContains(
                 status.out(),
@@ -90,12 +91,18 @@ class UnavailableClusterTest {
         assertContains(check.err(), last + "\tregions\t", "has no majority: only 1 of its 3 nodes answers");
     }
 
-    private static CapturedMain awaitReadiness(String nodes, int code) {
-        CapturedMain ready = CapturedMain.run("status", nodes, "--ready");
-        while (ready.code() != code) {
-            ready = CapturedMain.run("status", nodes, "--ready");
+    /** Repeats a command until its result is the expected one. */
+    private static CapturedMain await(Predicate<CapturedMain> expected, String... command) {
+        CapturedMain run = CapturedMain.run(command);
+        while (!expected.test(run)) {
+            LockSupport.parkNanos(100_000_000);
+            run = CapturedMain.run(command);
         }
-        return ready;
+        return run;
+    }
+
+    private static CapturedMain awaitReadiness(String nodes, int code) {
+        return await(run -> run.code() == code, "status", nodes, "--ready");
     }
 
     @Test
@@ -112,11 +119,9 @@ class UnavailableClusterTest {
         assertEquals(1, stopped.code());
         assertEquals(
                 "flotilla: Not ready: no answer from " + addresses.get(2) + " (connection refused).\n", stopped.err());
-        CapturedMain incomplete = awaitReadiness(first, 1);
         // If the stopped node has led the Placement Driver, the next leader first waits for heartbeats.
-        while (!incomplete.err().contains(addresses.get(2))) {
-            incomplete = awaitReadiness(first, 1);
-        }
+        CapturedMain incomplete =
+                await(run -> run.code() == 1 && run.err().contains(addresses.get(2)), "status", first, "--ready");
         assertEquals("", incomplete.out());
         assertContains(incomplete.err(), "flotilla: Not ready: ", addresses.get(2));
         start(2);
@@ -131,13 +136,17 @@ class UnavailableClusterTest {
         Path ofNode = certificates.resolve("localhost");
         nodes.add(ServerNode.start(
                 NodeOptions.of(folder.resolve("n"), addresses.get(0))
+                        .withTiming(NodeTiming.FAST)
                         .withSecurity(NodeSecurity.of(ofNode, false, "secret")),
                 problem -> {},
                 notice -> {}));
-        CapturedMain ready = CapturedMain.run("status", addresses.get(0), "--ready", "--certs", ofNode.toString());
-        while (ready.err().contains("has not started") || ready.err().contains("yet")) {
-            ready = CapturedMain.run("status", addresses.get(0), "--ready", "--certs", ofNode.toString());
-        }
+        CapturedMain ready = await(
+                run -> !run.err().contains("has not started") && !run.err().contains("yet"),
+                "status",
+                addresses.get(0),
+                "--ready",
+                "--certs",
+                ofNode.toString());
         assertEquals("", ready.err());
         assertEquals(0, ready.code());
     }
@@ -148,17 +157,11 @@ class UnavailableClusterTest {
             start(i);
         }
         String all = String.join(",", addresses);
-        CapturedMain complete = CapturedMain.run("status", all);
-        while (complete.code() != 0) {
-            complete = CapturedMain.run("status", all);
-        }
+        CapturedMain complete = await(run -> run.code() == 0, "status", all);
         assertEquals("", complete.err());
         nodes.remove(2).close();
-        CapturedMain status = CapturedMain.run("status", all);
-        while (status.code() != 0) {
-            // The other nodes elect new leaders.
-            status = CapturedMain.run("status", all);
-        }
+        // The other nodes elect new leaders.
+        CapturedMain status = await(run -> run.code() == 0, "status", all);
         assertEquals(
                 "Warning: no answer from the node at " + addresses.get(2)
                         + " (connection refused). The cluster continues without it: start this node again.\n",
@@ -169,10 +172,7 @@ class UnavailableClusterTest {
     @Test
     void statusOfNewClusterNamesMissingNodes() {
         start(0);
-        CapturedMain status = CapturedMain.run("status", addresses.get(0));
-        while (!status.out().contains("\twaits_for\t")) {
-            status = CapturedMain.run("status", addresses.get(0));
-        }
+        CapturedMain status = await(run -> run.out().contains("\twaits_for\t"), "status", addresses.get(0));
         assertEquals(1, status.code());
         assertContains(status.err(), "The new cluster has not started. It waits for " + addresses.get(1));
     }

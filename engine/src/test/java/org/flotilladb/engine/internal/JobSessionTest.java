@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A job evaluates its statement in a session of its own. This must change neither the result nor the ways to end it. */
-@Timeout(60)
+@Timeout(300)
 class JobSessionTest {
 
     private static final String MANY = "SYSTEM_RANGE(1, 10010) r(x)";

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Clients send invalid data to a running server. It closes their connections, serves the other clients, and limits its memory. */
-@Timeout(120)
+@Timeout(300)
 class BadInputTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261129L);
     private static final long LONG_MS = 30_000;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A single caller reads its own responses. Its waits end as they do when the thread of the loop reads them. */
-@Timeout(60)
+@Timeout(300)
 class CallerDrivenLoopTest {
     private static final Envelope ANSWERED = Envelope.newBuilder()
             .setStatusRequest(NodeStatusRequest.getDefaultInstance())

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A client sends requests only to the nodes of one cluster. */
-@Timeout(60)
+@Timeout(300)
 class ClientHandshakeTest {
     private final NettyThreads threads = new NettyThreads("test", 2);
     private final ClientHandshake handshake = new ClientHandshake();

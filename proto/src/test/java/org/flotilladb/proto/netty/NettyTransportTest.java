@@ -43,15 +43,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Requests and messages over loopback connections, their failures, and their limits. */
-@Timeout(60)
+@Timeout(300)
 class NettyTransportTest {
     private static final long LONG_MS = 30_000;
 
     private final NettyThreads threads = new NettyThreads("test-net", 2);
     private final NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, () -> {});
 
+    private final Socket deaf = new Socket();
+
+    /** A bound socket that does not listen refuses connections, and no other process can take its port. */
+    private String closedAddress() throws IOException {
+        deaf.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        return "127.0.0.1:" + deaf.getLocalPort();
+    }
+
     @AfterEach
-    void close() {
+    void close() throws IOException {
+        deaf.close();
         transport.close();
         threads.close();
     }
@@ -169,10 +178,7 @@ class NettyTransportTest {
 
     @Test
     void requestToClosedPortIsNotSent() throws Exception {
-        String address;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + socket.getLocalPort();
-        }
+        String address = closedAddress();
         Failure failure = ask(address, STATUS_REQUEST, LONG_MS).failure();
         assertEquals(Failure.Kind.NOT_SENT, failure.kind());
         assertEquals("no connection to " + address + ": connection refused", failure.message());
@@ -327,10 +333,7 @@ class NettyTransportTest {
 
     @Test
     void handlerMaySendRequestFromFailure() throws Exception {
-        String dead;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            dead = "127.0.0.1:" + socket.getLocalPort();
-        }
+        String dead = closedAddress();
         ask(dead, STATUS_REQUEST, LONG_MS).failure();
         try (NettyServer server = serve(0, new Node())) {
             Outcome elsewhere = new Outcome();

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Encrypted connections over loopback: which clients a server accepts, and the reasons that the others receive. */
-@Timeout(60)
+@Timeout(300)
 class TlsConnectionTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261223L);
     private static final Duration YEAR = Duration.ofDays(365);

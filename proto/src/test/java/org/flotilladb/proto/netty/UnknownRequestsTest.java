@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Requests of a newer release, sent over the network. */
-@Timeout(60)
+@Timeout(300)
 class UnknownRequestsTest {
     private static final UnknownFieldSet NEWER = UnknownFieldSet.newBuilder()
             .addField(900, UnknownFieldSet.Field.newBuilder().addVarint(1).build())

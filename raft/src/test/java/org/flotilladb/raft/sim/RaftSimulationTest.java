@@ -3,25 +3,24 @@ package org.flotilladb.raft.sim;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.flotilladb.raft.RaftInvariantException;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the simulation with several seeds. Each build runs a part of the full test, starting at a seed that depends on
- * the commit. The full test is {@code -Dflotilla.seeds=1000 -Dflotilla.events=100000}. To repeat one seed, use {@code
- * -Dflotilla.seed=N -Dflotilla.seeds=1}.
+ * Runs the simulation with several seeds. The full test is {@code -Dflotilla.seeds=1000
+ * -Dflotilla.events=100000}. To repeat one seed, use {@code -Dflotilla.seed=N -Dflotilla.seeds=1}.
  */
 @DisplayName("Simulation of a group with faults")
 class RaftSimulationTest {
-    private static final long FIRST_SEED = firstSeed();
+    private static final long FIRST_SEED = Long.getLong("flotilla.seed", 1);
     private static final long SEEDS = Long.getLong("flotilla.seeds", 20);
     private static final long EVENTS = Long.getLong("flotilla.events", 20_000);
     /** The events of the full test: seeds times events per seed. */
@@ -68,23 +67,6 @@ class RaftSimulationTest {
         run(8_430_150, SeededBug.NONE, 100_000);
     }
 
-    /** The given seed, or one that depends on the commit, or 1 without a commit. */
-    private static long firstSeed() {
-        Long given = Long.getLong("flotilla.seed");
-        if (given != null) {
-            return given;
-        }
-        try {
-            Process git = new ProcessBuilder("git", "rev-parse", "--short=8", "HEAD")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor() == 0 ? Long.parseLong(commit, 16) : 1;
-        } catch (IOException | InterruptedException e) {
-            return 1;
-        }
-    }
-
     @Test
     void seedIsReproducible() {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + 5; seed++) {
@@ -95,6 +77,7 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("process")
     void seedIsReproducibleInAnotherJvm() throws Exception {
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes inside an application: the start by a URL, the sharing by DataSources, and the stop. */
-@Timeout(120)
+@Timeout(300)
 class ApplicationNodeTest {
     @TempDir
     private Path folder;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Regions of a growing table split automatically while clients use the table. */
-@Timeout(240)
+@Timeout(300)
 class AutomaticSplitTest {
     private static final SplitSettings SMALL = SplitSettings.DEFAULT.withMaxBytes(128 << 10);
     private static final int ROWS = 12_000;
@@ -43,6 +43,7 @@ class AutomaticSplitTest {
         for (int i = 0; i < 3; i++) {
             nodes.add(ServerNode.start(
                     NodeOptions.of(folder.resolve("n" + i), addresses.get(i))
+                            .withTiming(NodeTiming.FAST)
                             .withPeers(addresses)
                             .withSplits(SMALL),
                     problem -> {},

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A JDBC client stays with its cluster, even if other clusters use the addresses of its URL. */
-@Timeout(120)
+@Timeout(300)
 class ClientClusterTest {
     @TempDir
     private Path folder;

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests FLOTILLA_CHECK() on Stores with rows and indexes in several Regions. The tests damage data through the key
  * space.
  */
-@Timeout(120)
+@Timeout(300)
 class ConsistencyCheckTest {
     private static final String SUMMARY = "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE FINDING = 'SUMMARY'";
     private static final String DAMAGE =

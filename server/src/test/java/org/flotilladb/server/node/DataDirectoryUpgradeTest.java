@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Then both shells ran {@code UPDATE customers SET balance = balance + 1 WHERE id > 190}, and the server was ended by
  * kill -9, so that the rows of its directory are in the logs of RocksDB only.
  */
-@Timeout(120)
+@Timeout(300)
 class DataDirectoryUpgradeTest {
     private static final String ARCHIVE = "/directories-of-21339fb.zip";
 

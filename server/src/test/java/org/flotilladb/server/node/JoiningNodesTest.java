@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import static org.flotilladb.testkit.network.ReservedPorts.address;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -56,7 +57,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes in this process that join a running cluster, leave it, or are rejected. */
-@Timeout(240)
+@Timeout(300)
 class JoiningNodesTest {
     private static final long JOIN_TIMEOUT_MS = 20_000;
 
@@ -261,7 +262,9 @@ class JoiningNodesTest {
         nodes.put(
                 listen,
                 ServerNode.start(
-                        NodeOptions.of(folder.resolve(directory), listen).withPeers(peers),
+                        NodeOptions.of(folder.resolve(directory), listen)
+                                .withTiming(NodeTiming.FAST)
+                                .withPeers(peers),
                         fatal::add,
                         errorMessage -> notices.add(listen + " " + errorMessage)));
     }
@@ -379,14 +382,6 @@ class JoiningNodesTest {
         assertTrue(all.contains("belongs to cluster 4d"), all);
     }
 
-    private static String address() throws IOException {
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0));
-            return "127.0.0.1:" + socket.getLocalPort();
-        }
-    }
-
     private void start(String directory, String listen, String... join) {
         start(directory, listen, JOIN_TIMEOUT_MS, join);
     }
@@ -396,6 +391,7 @@ class JoiningNodesTest {
                 listen,
                 ServerNode.start(
                         NodeOptions.of(folder.resolve(directory), listen)
+                                .withTiming(NodeTiming.FAST)
                                 .withJoin(List.of(join))
                                 .withJoinTimeoutMs(timeoutMs),
                         fatal::add,

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes of a running cluster that return with an empty directory and {@code --replace-lost}. */
-@Timeout(240)
+@Timeout(300)
 class LostDirectoryTest {
     /** Regions with another number of complete replicas than three. */
     private static final String INCOMPLETE_REGIONS = "SELECT COUNT(*) FROM FLOTILLA.REGIONS WHERE PEERS LIKE '%(%'"
@@ -58,6 +58,7 @@ class LostDirectoryTest {
                 node,
                 ServerNode.start(
                         NodeOptions.of(folder.resolve(directory), three.get(node))
+                                .withTiming(NodeTiming.FAST)
                                 .withPeers(three)
                                 .withLostReplaced(true)
                                 .withJoinTimeoutMs(timeoutMs),

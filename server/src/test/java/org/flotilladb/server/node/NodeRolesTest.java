@@ -14,12 +14,13 @@ import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications that join a cluster as a witness, or beyond the number of replicas. */
-@Timeout(240)
+@Timeout(300)
 class NodeRolesTest {
     @TempDir
     private Path folder;
@@ -41,6 +42,7 @@ class NodeRolesTest {
     }
 
     @Test
+    @Tag("timers")
     void secondApplicationReadsLocallyAndVotesWhenWitnessJoins() throws Exception {
         Connection second = start(1, ";JOIN=" + addresses.get(0));
         await(second, "EXPLAIN ANALYZE SELECT * FROM t WHERE id = 1", "replica lease of " + addresses.get(1));

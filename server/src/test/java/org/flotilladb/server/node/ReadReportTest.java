@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code EXPLAIN ANALYZE} on three nodes names the kind of each read and the replica that served it. */
-@Timeout(120)
+@Timeout(300)
 class ReadReportTest {
     private static final String QUERY = "EXPLAIN ANALYZE SELECT n FROM t WHERE id = 1";
 

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes in this process: their start, the handshakes that they reject, and the identity of their directories. */
-@Timeout(120)
+@Timeout(300)
 class ServerNodeTest {
     @TempDir
     private Path folder;
@@ -105,7 +105,9 @@ class ServerNodeTest {
         value(three, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
         String joined = ReservedPorts.address();
         nodes.add(ServerNode.start(
-                NodeOptions.of(folder.resolve("n3"), joined).withJoin(List.of(three.get(0))),
+                NodeOptions.of(folder.resolve("n3"), joined)
+                        .withTiming(NodeTiming.FAST)
+                        .withJoin(List.of(three.get(0))),
                 fatal::complete,
                 notice -> {}));
         assertEquals(null, responseTo(joined, as(3, three).build()));
@@ -421,7 +423,11 @@ class ServerNodeTest {
 
     private ServerNode start(String directory, String listen, List<String> peers) {
         ServerNode node = ServerNode.start(
-                NodeOptions.of(folder.resolve(directory), listen).withPeers(peers), fatal::complete, notices::add);
+                NodeOptions.of(folder.resolve(directory), listen)
+                        .withTiming(NodeTiming.FAST)
+                        .withPeers(peers),
+                fatal::complete,
+                notices::add);
         nodes.add(node);
         return node;
     }

@@ -35,6 +35,7 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An embedded database continues while a majority of its Stores runs, and reports the failed Stores. */
-@Timeout(120)
+@Timeout(300)
 class StoppedStoresTest {
     private final Map<String, BreakableLogs> disks = new TreeMap<>();
 
@@ -210,6 +211,7 @@ class StoppedStoresTest {
     }
 
     @Test
+    @Tag("timers")
     void newConnectionReopensFailedDirectory(@TempDir Path folder) throws Exception {
         Path logs = folder.resolve("one/log");
         Path away = folder.resolve("away");

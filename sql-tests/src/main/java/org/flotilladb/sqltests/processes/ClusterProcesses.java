@@ -111,7 +111,7 @@ public final class ClusterProcesses implements AutoCloseable {
     public static ClusterProcesses startApplications(Path directory, int count) throws IOException {
         ClusterProcesses cluster = new ClusterProcesses(directory, count, List.of(), APPLICATION_OPTIONS, true);
         for (int i = 0; i < count; i++) {
-            cluster.agentPorts.add(cluster.newPort());
+            cluster.agentPorts.add(ReservedPorts.port());
         }
         return start(cluster, count);
     }
@@ -137,27 +137,17 @@ public final class ClusterProcesses implements AutoCloseable {
     /** Starts another node, which joins the cluster, and returns its index. */
     public int join() throws IOException {
         int index = nodes.size();
-        addresses.add("127.0.0.1:" + newPort());
+        addresses.add("127.0.0.1:" + ReservedPorts.port());
         listens.add(addresses.get(index));
         nodes.add(null);
         if (links != null) {
             link(index);
         }
         if (!agentPorts.isEmpty()) {
-            agentPorts.add(newPort());
+            agentPorts.add(ReservedPorts.port());
         }
         start(index);
         return index;
-    }
-
-    /** Finds a free port that no other node uses. The port of a stopped node also looks free. */
-    private int newPort() throws IOException {
-        while (true) {
-            int port = ReservedPorts.port();
-            if (!listens.contains("127.0.0.1:" + port) && !agentPorts.contains(port)) {
-                return port;
-            }
-        }
     }
 
     /** Returns the arguments of node {@code index}. */

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StructureTest {
     private static final double MAX_ONE_WORD_NAMES = 0.08;
     private static final Pattern SNAKE_CASE_METHOD = Pattern.compile("^ +void ([a-z]\\w*_\\w*)\\(", Pattern.MULTILINE);
+    private static final Pattern TAG = Pattern.compile("@Tag\\(\"(\\w+)\"");
+    private static final String GROUPS = "-Dtest.groups='?(\\w+(?: \\| \\w+)*+)[' ;\\n]";
     private static final Pattern WORDS = Pattern.compile("[A-Z][A-Z0-9]*[a-z0-9]*");
 
     @ParameterizedTest
@@ -83,6 +86,27 @@ class StructureTest {
             }
         }
         assertEquals(List.of(), others);
+    }
+
+    /** A test with a mistyped tag would stay in {@code mvn verify}, and one with an excluded tag could run nowhere. */
+    @Test
+    void eachTagOfTestsIsExcludedFromVerifyAndRunByAScript() throws IOException {
+        Set<String> tags = new TreeSet<>();
+        for (Path file : sources("test")) {
+            TAG.matcher(Files.readString(file)).results().forEach(tag -> tags.add(tag.group(1)));
+        }
+        assertEquals(tags, namesIn("pom.xml", "<test.excludedGroups>(.+)<"));
+        Set<String> run = namesIn(".ci/run", GROUPS);
+        run.addAll(namesIn(".ci/campaign", GROUPS));
+        assertEquals(tags, run);
+    }
+
+    private static Set<String> namesIn(String file, String lists) throws IOException {
+        return Pattern.compile(lists)
+                .matcher(Files.readString(root().resolve(file)))
+                .results()
+                .flatMap(list -> Pattern.compile("\\W+").splitAsStream(list.group(1)))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static Path root() {

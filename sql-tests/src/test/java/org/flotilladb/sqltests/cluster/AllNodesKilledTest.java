@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.sqltests.load.CommitJournal;
 import org.flotilladb.sqltests.load.CommitLedger;
@@ -29,9 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 class AllNodesKilledTest {
 
     private static final int KILLS = Integer.getInteger("flotilla.kills", 5);
-    /** The largest number of kills. The test prints the actual number. */
-    private static final long MINUTES = Long.getLong("flotilla.minutes", 120);
-
     private static final long SEED = Long.getLong("flotilla.seed", 20261218L);
     private static final int COMMITS_IN_EACH_CYCLE = 50;
     private static final long TIMEOUT_MS = 120_000;
@@ -48,8 +44,7 @@ class AllNodesKilledTest {
                 ClusterProcesses cluster = ClusterProcesses.start(folder, 3)) {
             CommitLedger acknowledged = new CommitLedger(journal);
             try {
-                long limitNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(MINUTES);
-                for (int kill = 1; kill <= KILLS && System.nanoTime() < limitNs; kill++) {
+                for (int kill = 1; kill <= KILLS; kill++) {
                     cycle(cluster, acknowledged, kill, file);
                 }
             } catch (Exception | AssertionError e) {

@@ -55,6 +55,7 @@ class ApplicationClusterTest {
     }
 
     @Test
+    @Tag("process")
     void instancesReadNewestValuesAfterLeaderRestartAndKill() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertEquals("1", ask(i, "UPDATE t SET n = " + i + " WHERE id = 10"));

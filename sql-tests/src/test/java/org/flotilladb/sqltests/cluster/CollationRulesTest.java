@@ -15,10 +15,12 @@ import java.util.List;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two processes use one database, and their Java versions have different rules for the same collation. */
+@Tag("process")
 class CollationRulesTest {
     private static final long TIMEOUT_MS = 60_000;
     /** Java 17 has rules for Swedish only in its own locale data. Java 25 does not have them. */

@@ -20,8 +20,8 @@ import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
 /**
- * Runs the jars of {@code ./flotilla classpath} in a container image that contains only Java. Servers listen only on
- * loopback addresses, so three nodes and their client share one container.
+ * Runs the jars of {@code ./flotilla classpath} in a container image that contains only Java. Without certificates, servers
+ * listen only on loopback addresses, so three nodes and their client share one container.
  */
 @Tag("container")
 @Timeout(300)

@@ -11,10 +11,12 @@ import java.sql.Statement;
 import java.util.List;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** This process and a shell in another process use one cluster concurrently. */
+@Tag("process")
 class TwoProcessesTest {
 
     private static final long TIMEOUT_MS = 60_000;

@@ -7,9 +7,11 @@ import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("process")
 class BenchOtherDatabasesTest {
 
     @Test

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Error messages of the command line. */
+@Tag("process")
 class CommandLineErrorsTest {
 
     private static final String MAIN = "org.flotilladb.server.cli.Main";

@@ -18,6 +18,7 @@ import org.flotilladb.sqltests.processes.JavaProcess;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * path of this test.
  */
 @Timeout(300)
+@Tag("process")
 class CommandScriptTest {
     private static final long TIMEOUT_MS = 120_000;
 

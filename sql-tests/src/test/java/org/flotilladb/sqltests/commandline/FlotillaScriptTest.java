@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The script {@code ./flotilla} if Java or Maven is missing or too old. */
+@Tag("process")
 class FlotillaScriptTest {
 
     private static final Path ROOT =

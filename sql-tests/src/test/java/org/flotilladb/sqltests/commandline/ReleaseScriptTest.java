@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests {@code bin/flotilla} in the layout of a release archive, without Maven. The only jar refers to the class path of
  * this test.
  */
-@Timeout(120)
+@Timeout(300)
+@Tag("process")
 class ReleaseScriptTest {
     private static final long TIMEOUT_MS = 100_000;
     private static final List<String> TOOLS =

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Path;
 import java.util.List;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Prints the time of a start. It asserts no limit, which a busy machine would exceed. */
+@Tag("process")
 class StartupTimeTest {
 
     @Test

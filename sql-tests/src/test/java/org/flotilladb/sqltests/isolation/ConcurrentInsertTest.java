@@ -13,9 +13,11 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,9 +33,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConcurrentInsertTest {
     private static final String ONE_STORE = "jdbc:flotilla:mem:inserts#";
     private static final String CLUSTER = "jdbc:flotilla:mem:inserts#;NODES=3";
-    private static final AtomicInteger NUMBER = new AtomicInteger();
+    /** Keeps the database of each URL open for all tests, because a new cluster waits for its first election. */
+    private static final Map<String, Connection> OWNERS = new HashMap<>();
 
-    private Connection owner;
     private Statement others;
     private TestSession first;
     private TestSession second;
@@ -42,7 +44,14 @@ class ConcurrentInsertTest {
     void close() throws SQLException {
         first.close();
         second.close();
-        owner.close();
+        others.execute("DROP TABLE test, others");
+    }
+
+    @AfterAll
+    static void closeDatabases() throws SQLException {
+        for (Connection owner : OWNERS.values()) {
+            owner.close();
+        }
     }
 
     @ParameterizedTest
@@ -173,9 +182,11 @@ class ConcurrentInsertTest {
     }
 
     private void open(String url, String mode) throws SQLException {
-        String full = url.replace("#", String.valueOf(NUMBER.incrementAndGet())) + ";LOCK_TIMEOUT=600000;MODE=" + mode;
-        owner = DriverManager.getConnection(full);
-        others = owner.createStatement();
+        String full = url.replace("#", mode) + ";LOCK_TIMEOUT=600000;MODE=" + mode;
+        if (!OWNERS.containsKey(full)) {
+            OWNERS.put(full, DriverManager.getConnection(full));
+        }
+        others = OWNERS.get(full).createStatement();
         others.execute("CREATE TABLE test (id INT PRIMARY KEY, code INT UNIQUE, name VARCHAR(10))");
         others.execute("CREATE TABLE others (n INT)");
         others.execute("INSERT INTO others VALUES (0)");

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The contract of JDBC for connections, where H2 violates it or Flotilla's wrapper is involved. */
-@Timeout(120)
+@Timeout(300)
 class ConnectionContractTest {
     private static final AtomicInteger OPENED = new AtomicInteger();
     private static final String FOR_EVER = "SELECT COUNT(*) FROM SYSTEM_RANGE(1, 10000000000) a WHERE MOD(a.x, 7) = 8";

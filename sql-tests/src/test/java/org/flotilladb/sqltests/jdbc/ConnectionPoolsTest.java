@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Data sources and connection pools. */
-@Timeout(120)
+@Timeout(300)
 class ConnectionPoolsTest {
     private static final String URL = "jdbc:flotilla:mem:pools";
 

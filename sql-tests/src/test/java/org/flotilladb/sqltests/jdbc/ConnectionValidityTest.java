@@ -11,12 +11,13 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connection.isValid() sends a request to the cluster, also inside a transaction. */
-@Timeout(120)
+@Timeout(300)
 class ConnectionValidityTest {
 
     private static int count(Statement statement) throws SQLException {
@@ -27,6 +28,7 @@ class ConnectionValidityTest {
     }
 
     @Test
+    @Tag("process")
     void connectionWithoutClusterIsInvalid(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, 1);
                 Connection connection = DriverManager.getConnection(cluster.url("main"));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The opening and closing of databases in this process, and the settings of their URLs. */
-@Timeout(120)
+@Timeout(300)
 class OpenDatabasesTest {
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Stores evaluate queries of a remote client, and transactions behave as with ordinary scans. */
-@Timeout(120)
+@Timeout(300)
 class PushdownTest {
     private static RemoteDatabase database;
 

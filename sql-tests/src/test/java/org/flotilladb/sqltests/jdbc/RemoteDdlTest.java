@@ -21,10 +21,13 @@ import java.sql.Statement;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,23 +39,37 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Another client changes the catalog while a connection is open. The connection must still fulfill the contract of
  * JDBC. Both clients are in this process but use different addresses, so they share no state.
  */
-@Timeout(120)
+@Timeout(300)
 class RemoteDdlTest {
-    private ServerNode node;
+    private static final AtomicInteger DATABASES = new AtomicInteger();
+
+    private static ServerNode node;
+    private static int port;
+
     private Connection connection;
     private Statement statement;
     private Connection other;
     private Statement elsewhere;
 
-    @BeforeEach
-    void open(@TempDir Path folder) throws Exception {
-        int port = ReservedPorts.port();
+    @BeforeAll
+    static void startNode(@TempDir Path folder) {
+        port = ReservedPorts.port();
         node = ServerNode.start(NodeOptions.of(folder.resolve("n1"), "127.0.0.1:" + port), problem -> {}, notice -> {});
-        connection = DriverManager.getConnection("jdbc:flotilla://127.0.0.1:" + port + "/d");
+    }
+
+    @AfterAll
+    static void stopNode() {
+        node.close();
+    }
+
+    @BeforeEach
+    void open() throws SQLException {
+        String database = "/d" + DATABASES.incrementAndGet();
+        connection = DriverManager.getConnection("jdbc:flotilla://127.0.0.1:" + port + database);
         statement = connection.createStatement();
         statement.execute("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(20))");
         statement.execute("INSERT INTO t VALUES (1, 'one'), (2, 'two')");
-        other = DriverManager.getConnection("jdbc:flotilla://localhost:" + port + "/d");
+        other = DriverManager.getConnection("jdbc:flotilla://localhost:" + port + database);
         elsewhere = other.createStatement();
     }
 
@@ -60,7 +77,6 @@ class RemoteDdlTest {
     void close() throws SQLException {
         other.close();
         connection.close();
-        node.close();
     }
 
     private static String value(Statement on, String sql) throws SQLException {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client of a cluster reads the inner rows of a join in batches. */
-@Timeout(120)
+@Timeout(300)
 class RemoteJoinsTest {
     private static RemoteDatabase database;
 

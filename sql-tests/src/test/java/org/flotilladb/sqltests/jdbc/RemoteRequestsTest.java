@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How many requests common statements need, and that the saved requests change no result. */
-@Timeout(120)
+@Timeout(300)
 class RemoteRequestsTest {
     private RemoteDatabase database;
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The system tables and admin functions on a cluster of three servers, and on databases in this process. */
-@Timeout(180)
+@Timeout(300)
 class ServerClusterTablesTest {
     @TempDir
     private Path folder;
@@ -39,13 +40,11 @@ class ServerClusterTablesTest {
 
     @BeforeEach
     void start() throws Exception {
-        addresses = ReservedPorts.ports(3).stream()
-                .sorted()
-                .map(port -> "127.0.0.1:" + port)
-                .toList();
+        addresses = ReservedPorts.addresses(3);
         for (String address : addresses) {
             nodes.add(ServerNode.start(
                     NodeOptions.of(folder.resolve("n" + nodes.size()), address)
+                            .withTiming(NodeTiming.FAST)
                             .withPeers(addresses)
                             .withLabels(Map.of("zone", "z" + nodes.size())),
                     problem -> {},

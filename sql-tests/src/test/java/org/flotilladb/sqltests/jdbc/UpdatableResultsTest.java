@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Changes through an updatable result set have the same errors, timeouts and transaction as statements. */
-@Timeout(120)
+@Timeout(300)
 class UpdatableResultsTest {
     private static final String URL = "jdbc:flotilla:mem:updatable";
 

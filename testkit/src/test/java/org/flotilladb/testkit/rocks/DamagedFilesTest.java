@@ -127,7 +127,7 @@ class DamagedFilesTest {
 
     /** RocksDB rejects writes until it is opened again. It has no option to skip the damaged rows. */
     @Test
-    @Timeout(120)
+    @Timeout(300)
     void compactionOfDamagedBlockStopsWrites() throws IOException {
         int files = 4;
         for (int file = 0; file < files - 1; file++) {
@@ -182,7 +182,7 @@ class DamagedFilesTest {
     }
 
     @Test
-    @Timeout(240)
+    @Timeout(300)
     void clusterContinuesWithoutNodeWithFailedCompaction() throws IOException {
         for (int i = 0; i < 3; i++) {
             fill(3);

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.flotilladb.testkit.history.AnomalyKind;
 import org.flotilladb.testkit.history.ClientHistory;
 import org.flotilladb.testkit.history.ClientOperation;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Records what clients of simulated clusters see of lists, and checks the histories. Under all faults and at each
  * isolation level, there must be no anomaly that the level forbids, and SNAPSHOT must show the one that it allows.
  */
-@Tag("history")
+@Tag("simulation")
 class ListHistoryTest {
     private static final List<ConsistencyLevel> LEVELS =
             List.of(ConsistencyLevel.READ_COMMITTED, ConsistencyLevel.SNAPSHOT, ConsistencyLevel.SERIALIZABLE);
@@ -69,10 +68,9 @@ class ListHistoryTest {
 
     @Test
     void listsHaveNoAnomalyForbiddenByIsolationLevel() {
-        long first = Long.getLong("flotilla.firstSeed", 1);
+        long first = Long.getLong("flotilla.seed", 1);
         long seeds = Long.getLong("flotilla.seeds", 4);
-        long limitNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(Long.getLong("flotilla.minutes", 120));
-        for (long seed = first; seed < first + seeds && System.nanoTime() < limitNs; seed++) {
+        for (long seed = first; seed < first + seeds; seed++) {
             judge(seed);
         }
         // Write skew is rare, and a few seeds may have none.

@@ -6,21 +6,22 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.testkit.simulation.runtime.SimLogStore;
 import org.flotilladb.testkit.simulation.runtime.SimulationFailure;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Shows that the simulator can fail: with each seeded bug, the invariants detect a violation. Some bugs need certain
- * kinds of faults, which not every seed has. All of them together take more than half an hour: {@code
- * -Dflotilla.bugShares=N -Dflotilla.bugShare=K} runs every N-th bug, starting with the K-th.
+ * kinds of faults, which not every seed has. {@code -Dflotilla.bug=NAME} runs one bug.
  */
 @Tag("bugs")
+@Execution(ExecutionMode.CONCURRENT)
 class SeededBugsTest {
     private static final Set<FaultKind> DRAWN = Set.of();
     private static final int MAX_SEEDS = 200;
@@ -43,16 +44,9 @@ class SeededBugsTest {
     /** Bugs that need the decisions of the Placement Driver, which changes its own members and requests merges. */
     private static final List<String> DIRECTED = List.of("merge-epoch-unchecked", "placement-tombstone-forgotten");
 
-    static List<Arguments> bugs() {
-        List<Arguments> all = all().toList();
-        int shares = Integer.getInteger("flotilla.bugShares", 1);
-        int share = Integer.getInteger("flotilla.bugShare", 0) % shares;
-        List<Arguments> mine = IntStream.range(0, all.size())
-                .filter(i -> i % shares == share)
-                .mapToObj(all::get)
-                .toList();
-        System.out.println("Seeded bugs: " + mine.size() + " of " + all.size() + ", share " + share + " of " + shares);
-        return mine;
+    static Stream<Arguments> bugs() {
+        String only = System.getProperty("flotilla.bug");
+        return all().filter(bug -> only == null || only.equals(bug.get()[0]));
     }
 
     private static Stream<Arguments> all() {

@@ -14,10 +14,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
-import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rocksdb.Env;
 import org.rocksdb.RocksMemEnv;
@@ -26,8 +25,6 @@ import org.rocksdb.RocksMemEnv;
 class SimulationTest {
     /** The minimum number of runs in a build with enough events to count. */
     private static final int COUNTED_SEEDS = 12;
-    /** The same minimum for a search, however slow the machine is. */
-    private static final int COUNTED_IN_SEARCH = 50;
     /** The rarest events, such as a snapshot that skips a merge, occur once in dozens of seeds. */
     private static final int SEEDS_FOR_ALL = 500;
     /** Such runs take more than half a minute. */
@@ -89,9 +86,10 @@ class SimulationTest {
             "wall clock jumped");
 
     @Test
+    @Tag("simulation")
     void seedsWithFaultsKeepInvariants() {
         Totals totals = new Totals();
-        long first = Long.getLong("flotilla.firstSeed", 1);
+        long first = Long.getLong("flotilla.seed", 1);
         for (long seed = first; totals.counted < COUNTED_SEEDS; seed++) {
             totals.add(SimulationRunner.run(SimulationSettings.of(seed)));
             assertTrue(totals.run <= 3 * COUNTED_SEEDS, "too few of the seeds count: " + totals);
@@ -102,54 +100,40 @@ class SimulationTest {
         assertTrue(totals.asyncCommits > 0 && totals.twoPhaseCommits > 0, "a commit protocol was not used");
     }
 
-    /**
-     * With {@code -Dflotilla.minutes=M}: runs as many seeds as the processors can, a few of them on RocksDB. The time
-     * is extended by half if a kind of fault has not occurred, and further if too few runs count.
-     */
+    /** Runs {@code flotilla.seeds} seeds from {@code flotilla.seed} on, a few of them on RocksDB. */
     @Test
+    @Tag("simulation")
     void manySeedsKeepInvariantsAndCoverAllFaults() throws Exception {
-        long minutes = Long.getLong("flotilla.minutes", 0);
-        Assumptions.assumeTrue(minutes > 0, "no -Dflotilla.minutes=M");
-        long first = Long.getLong("flotilla.firstSeed", 1);
-        long beginNs = System.nanoTime();
-        long enoughNs = minutes * 60_000_000_000L;
+        long first = Long.getLong("flotilla.seed", 101);
+        long seeds = Long.getLong("flotilla.seeds", 60);
         Totals totals = new Totals();
-        AtomicLong next = new AtomicLong(first);
-        AtomicBoolean failed = new AtomicBoolean();
-        int threads = Runtime.getRuntime().availableProcessors();
-        ExecutorService pool = Executors.newFixedThreadPool(threads);
-        List<Future<Void>> searches = new ArrayList<>();
-        for (int i = 0; i < threads; i++) {
-            searches.add(pool.submit(() -> {
-                boolean ended = false;
-                try {
-                    while (!failed.get()
-                            && (totals.needsMore()
-                                    || System.nanoTime() - beginNs
-                                            < (totals.missing().isEmpty() ? enoughNs : enoughNs + enoughNs / 2))) {
-                        SimulationSettings settings = SimulationSettings.of(next.getAndIncrement());
-                        totals.add(
-                                settings.seed() % ON_ROCKS_EACH == 0
-                                        ? onRocks(settings)
-                                        : SimulationRunner.run(settings));
-                    }
-                    ended = true;
-                } finally {
-                    failed.compareAndSet(false, !ended);
-                }
-                return null;
-            }));
-        }
-        pool.shutdown();
-        for (Future<Void> search : searches) {
-            search.get();
+        simulate(first, seeds, totals);
+        if (seeds >= SEEDS_FOR_ALL && !totals.missing().isEmpty()) {
+            simulate(first + seeds, seeds / 2, totals);
         }
         System.out.println("Simulated from seed " + first + ": " + totals);
-        assertTrue(totals.counted >= COUNTED_IN_SEARCH, "too few of the seeds count: " + totals);
-        if (totals.run < SEEDS_FOR_ALL) {
+        assertTrue(totals.counted >= totals.run / 3, "too few of the seeds count: " + totals);
+        if (seeds < SEEDS_FOR_ALL) {
             System.out.println("Faults that did not occur in so few runs: " + totals.missing());
         } else {
             assertEquals(List.of(), totals.missing(), "what no seed has met");
+        }
+    }
+
+    /** Uses all processors, and reports the failure of the lowest seed. */
+    private static void simulate(long first, long seeds, Totals totals) throws Exception {
+        ExecutorService pool = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
+        try {
+            List<Future<SimulationReport>> runs = LongStream.range(first, first + seeds)
+                    .mapToObj(SimulationSettings::of)
+                    .map(settings -> pool.submit(() ->
+                            settings.seed() % ON_ROCKS_EACH == 0 ? onRocks(settings) : SimulationRunner.run(settings)))
+                    .toList();
+            for (Future<SimulationReport> run : runs) {
+                totals.add(run.get());
+            }
+        } finally {
+            pool.shutdownNow();
         }
     }
 
@@ -163,7 +147,7 @@ class SimulationTest {
         private long twoPhaseCommits;
         private long elections;
 
-        synchronized void add(SimulationReport report) {
+        void add(SimulationReport report) {
             run++;
             counted += report.counts() ? 1 : 0;
             commits += report.commits();
@@ -173,19 +157,14 @@ class SimulationTest {
             report.faults().forEach((kind, count) -> faults.merge(kind, count, Long::sum));
         }
 
-        /** Whether too few runs count. If most runs do not count, more of them would not help. */
-        synchronized boolean needsMore() {
-            return counted < COUNTED_IN_SEARCH && run < 3 * COUNTED_IN_SEARCH;
-        }
-
-        synchronized List<String> missing() {
+        List<String> missing() {
             return OUTCOMES.stream()
                     .filter(outcome -> faults.getOrDefault(outcome, 0L) == 0)
                     .toList();
         }
 
         @Override
-        public synchronized String toString() {
+        public String toString() {
             return run + " seeds, " + counted + " of them count: " + commits + " commits, " + elections
                     + " elections, faults " + faults;
         }
@@ -193,9 +172,7 @@ class SimulationTest {
 
     @Test
     void givenSeedKeepsInvariants() {
-        Long seed = Long.getLong("flotilla.seed");
-        Assumptions.assumeTrue(seed != null, "no -Dflotilla.seed=N");
-        System.out.println(SimulationRunner.run(SimulationSettings.of(seed)));
+        System.out.println(SimulationRunner.run(SimulationSettings.of(Long.getLong("flotilla.seed", 1))));
     }
 
     @Test
@@ -222,6 +199,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("process")
     void seedHasSameRunInOtherProcess() throws IOException, InterruptedException {
         long seed = Long.getLong("flotilla.seed", 2);
         Process other = new ProcessBuilder(

@@ -2,8 +2,8 @@ package harbor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -21,6 +21,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** The application with each form of URL: Flyway creates the table, JPA writes and reads it. */
 class UrlsTest {
+    private static final List<Socket> RESERVATIONS = new ArrayList<>();
+
     static {
         // Applications that start at the same time in one process cannot share the logging of Spring Boot.
         System.setProperty(LoggingSystem.SYSTEM_PROPERTY, LoggingSystem.NONE);
@@ -50,7 +52,7 @@ class UrlsTest {
 
     @Test
     void nodeUrlsFormClusterForClients() throws Exception {
-        List<String> addresses = freeAddresses(3);
+        List<String> addresses = reserveAddresses(3);
         String peers = String.join(",", addresses);
         List<Callable<ConfigurableApplicationContext>> starts = new ArrayList<>();
         for (String address : addresses) {
@@ -75,15 +77,15 @@ class UrlsTest {
         }
     }
 
-    private static List<String> freeAddresses(int count) throws Exception {
-        List<ServerSocket> sockets = new ArrayList<>();
+    /** A bound socket that does not listen keeps its port from other processes, and lets a node listen on it. */
+    private static List<String> reserveAddresses(int count) throws Exception {
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            addresses.add("127.0.0.1:" + sockets.get(i).getLocalPort());
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
+            Socket reservation = new Socket();
+            RESERVATIONS.add(reservation);
+            reservation.setReuseAddress(true);
+            reservation.bind(new InetSocketAddress(0));
+            addresses.add("127.0.0.1:" + reservation.getLocalPort());
         }
         return addresses;
     }

@@ -6,9 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -25,6 +22,7 @@ import org.flotilladb.server.cli.CapturedMain;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands {@code backup} and {@code restore}, and the statement {@code BACKUP TO}, on real Stores. */
-@Timeout(120)
+@Timeout(300)
 class BackupCommandTest {
     private static final String SOURCE = "jdbc:flotilla:mem:shop";
 
@@ -68,12 +66,6 @@ class BackupCommandTest {
         assertEquals(code, run.code());
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
-
     private static long sum(Connection connection) throws SQLException {
         try (Statement query = connection.createStatement();
                 ResultSet row = query.executeQuery("SELECT SUM(id) FROM t")) {
@@ -103,7 +95,7 @@ class BackupCommandTest {
     @Test
     void embeddedNodeContinuesWithTheRestoredDatabase() throws Exception {
         run("backup", SOURCE, backups);
-        String address = "127.0.0.1:" + freePort();
+        String address = ReservedPorts.address();
         try (FlotillaDataSource application = new FlotillaDataSource()) {
             application.setUrl("jdbc:flotilla:node:" + folder.resolve("node") + ";DATABASE=shop;LISTEN=" + address);
             try (Connection early = application.getConnection()) {
@@ -125,7 +117,7 @@ class BackupCommandTest {
         run("backup", SOURCE, backups);
         Path certificates = folder.resolve("certs");
         run("certs", certificates.toString(), "localhost");
-        String address = "127.0.0.1:" + freePort();
+        String address = "127.0.0.1:" + ReservedPorts.port();
         NodeOptions options = NodeOptions.of(folder.resolve("node"), address)
                 .withSecurity(NodeSecurity.of(certificates.resolve("localhost"), false, null));
         String url = "jdbc:flotilla://" + address + "/shop;CERTS=" + certificates.resolve("client-SA");

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Timeout(60)
+@Timeout(300)
 class ClusterCertificatesTest {
     private static final String NODE = "db1.example.com,10.0.0.5,2001:db8::7,bücher.example";
     private static final String SERVER_USE = "1.3.6.1.5.5.7.3.1";

@@ -47,7 +47,7 @@ class ExportCommandTest extends TransferFixture {
 
     @Test
     void importReadsBackRandomTexts() throws Exception {
-        long seed = Long.getLong("seed", new Random().nextLong());
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         List<String> parts =

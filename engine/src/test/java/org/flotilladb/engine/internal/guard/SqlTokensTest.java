@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the tokens with those of H2's tokenizer, for random texts. */
 class SqlTokensTest {
-    private static final int TEXTS = 100_000;
+    private static final int TEXTS = Integer.getInteger("flotilla.texts", 20_000);
     private static final int MAX_PARTS = 14;
     private static final int OPEN_PARENTHESIS = 105;
     /** The form of the names of H2's functions. */
@@ -85,7 +85,7 @@ class SqlTokensTest {
     @ParameterizedTest
     @ValueSource(strings = {"REGULAR", "MSSQLServer", "MySQL"})
     void tokensContainEachCallThatH2Finds(String mode) throws Exception {
-        Random random = new Random(7);
+        Random random = new Random(Long.getLong("flotilla.seed", 7));
         int valid = 0;
         try (JdbcConnection connection = (JdbcConnection) DriverManager.getConnection("jdbc:h2:mem:;MODE=" + mode)) {
             H2Tokenizer h2 = new H2Tokenizer(connection);

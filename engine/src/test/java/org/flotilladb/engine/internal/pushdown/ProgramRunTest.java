@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Programs and rows come from clients, so a run must be bounded and safe for all bytes. */
-@Timeout(60)
+@Timeout(300)
 class ProgramRunTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
     private static final byte[] KEY = {1};

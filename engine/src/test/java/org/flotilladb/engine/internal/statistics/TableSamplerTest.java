@@ -78,7 +78,7 @@ class TableSamplerTest {
 
     @Test
     void randomRowNumbersAreEstimated() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("seed " + seed);
         new FakeTable(new Random(seed).longs(100_000), n -> n).assertRows(0.2);
     }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
+@Timeout(300)
 class BackgroundNameResolverTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final AtomicInteger lookups = new AtomicInteger();

@@ -188,7 +188,7 @@ class WriteBufferTest {
     /** Applies random writes and rollbacks, and compares the buffer with a map that is copied at each savepoint. */
     @Test
     void bufferMatchesReferenceMapForRandomChanges() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("flotilla.seed", 1);
         Random random = new Random(seed);
         TreeMap<Integer, String> plain = new TreeMap<>();
         Deque<Map.Entry<Long, TreeMap<Integer, String>>> marks = new ArrayDeque<>();

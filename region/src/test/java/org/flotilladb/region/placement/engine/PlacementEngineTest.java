@@ -17,13 +17,13 @@ import org.flotilladb.region.placement.engine.ModelCluster.ModelRegion;
 import org.flotilladb.region.placement.engine.ModelCluster.ModelStore;
 import org.flotilladb.region.placement.engine.operator.PlacementOperator;
 import org.flotilladb.region.runtime.FailPoints;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the engine with model clusters that execute its requests. A failure prints its seed: repeat it with
- * -Dflotilla.seed.
+ * Runs the engine with model clusters that execute its requests. A failure prints its seed.
  */
 class PlacementEngineTest {
     private static final int SEEDS = 40;
@@ -31,10 +31,10 @@ class PlacementEngineTest {
     private static final long MEND_MS = 900_000;
 
     @Test
+    @Tag("simulation")
     void clusterStaysAvailableAndBecomesBalanced() {
-        Long one = Long.getLong("flotilla.seed");
-        long first = one == null ? 1 : one;
-        long seeds = one == null ? Long.getLong("flotilla.seeds", SEEDS) : 1;
+        long first = Long.getLong("flotilla.seed", 1);
+        long seeds = Long.getLong("flotilla.seeds", SEEDS);
         TreeMap<String, Integer> kinds = new TreeMap<>();
         long executed = 0;
         long longestMs = 0;
@@ -46,13 +46,13 @@ class PlacementEngineTest {
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError(
                         "seed " + seed + ": " + e.getMessage() + "; repeat with -Dtest=PlacementEngineTest"
-                                + " -Dflotilla.seed=" + seed,
+                                + " -Dflotilla.seeds=1 -Dflotilla.seed=" + seed,
                         e);
             }
         }
         System.out.println("Placement: " + seeds + " seeds from " + first + ", " + executed
                 + " commands done, operators " + kinds + ", balanced after " + longestMs / 1000 + " s at most");
-        if (one == null && seeds >= SEEDS) {
+        if (seeds >= SEEDS) {
             for (PlacementOperator.Kind kind : PlacementOperator.Kind.values()) {
                 // Merges are switched off by default: see MergeCheckTest. The model has no applications: see
                 // ReadDemandTest.

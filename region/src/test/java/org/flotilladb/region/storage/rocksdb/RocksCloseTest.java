@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Native memory is not accessed after the close: running calls end first, and later ones fail with an exception. */
-@Timeout(120)
+@Timeout(300)
 class RocksCloseTest {
     private static final byte[] KEY = "key".getBytes(StandardCharsets.US_ASCII);
 

@@ -27,6 +27,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class RocksStoresTest {
     }
 
     @Test
+    @Tag("process")
     void syncedEntriesInReusedFilesSurviveKill() throws Exception {
         long acknowledged = 0;
         for (int life = 1; life <= 3; life++) {

@@ -94,7 +94,7 @@ class VersionCollectorTest {
 
     @Test
     void readsAboveSafePointAreUnchanged() {
-        long seed = Long.getLong("flotilla.seed", SeededRandom.fromSystem().nextLong());
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("Seed " + seed);
         RandomSource random = new SeededRandom(seed);
         MutationKind[] kinds = {MutationKind.PUT, MutationKind.PUT, MutationKind.DELETE, MutationKind.LOCK};

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Logins to a new cluster, also those of changed clients. */
-@Timeout(60)
+@Timeout(300)
 class ClientAuthenticatorTest {
     private final ThreadScheduler thread = new ThreadScheduler("test-login", 1);
     private KeySpace keySpace;

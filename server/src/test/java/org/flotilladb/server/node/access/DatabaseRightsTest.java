@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Scans with programs or references, and async commits, use only the keys of the user's database. */
-@Timeout(60)
+@Timeout(300)
 class DatabaseRightsTest {
     private static final ByteString FOREIGN = ByteString.copyFromUtf8("other");
 

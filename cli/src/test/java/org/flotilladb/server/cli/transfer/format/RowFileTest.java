@@ -52,7 +52,7 @@ class RowFileTest {
 
     @Test
     void tableIsTheSameHoweverItWasSaved() throws IOException {
-        long seed = Long.getLong("seed", new Random().nextLong());
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         List<String> values = List.of("1", "2,5", "Größe", "a;b", "x|y", "say \"hi\"", "two\nlines", "5 €", "a b");

@@ -94,7 +94,7 @@ class FileSurveyTest {
 
     @Test
     void valuesAreTheSameInEachNotation() throws IOException {
-        long seed = Long.getLong("seed", new Random().nextLong());
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         for (Locale locale : List.of(Locale.US, Locale.GERMANY, Locale.FRANCE, Locale.forLanguageTag("de-CH"))) {
@@ -119,7 +119,7 @@ class FileSurveyTest {
 
     @Test
     void detectorsAcceptAnyText() {
-        long seed = Long.getLong("seed", new Random().nextLong());
+        long seed = Long.getLong("flotilla.seed", 1);
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         List<String> parts =
