@@ -1,0 +1,75 @@
+# Runs the stages of .ci/run and .ci/campaign, counts their tests and prints the summary.
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+touch "$scratch/notes" "$scratch/summary" "$scratch/classes"
+
+# Prints the comment at the beginning of a script.
+usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$1"; }
+
+require_known() { # known names, names
+  local name
+  for name in "${@:2}"; do
+    [[ " $1 " == *" $name "* ]] || { echo "there is no '$name': choose from $1" >&2; exit 2; }
+  done
+}
+
+# Says now and in the summary what was not tested.
+note() {
+  echo "!!!! $1"
+  echo "$1" >>"$scratch/notes"
+}
+
+maven() { mvn -B -ntp "$@"; }
+
+# The reports that the running stage has written.
+reports() { find . "$scratch" -path '*/target/surefire-reports/TEST-*.xml' -newer "$scratch/mark"; }
+
+# Prints a line for each test class of the running stage: seconds, tests run, failed, skipped, name.
+classes() {
+  reports | while read -r report; do
+    grep -m 1 '<testsuite ' "$report" | awk -v name="$(basename "$report" .xml)" '
+      function of(key) { return match($0, " " key "=\"[0-9.]+") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 3) : 0 }
+      { sub(/^TEST-(org.flotilladb.)?/, "", name); print of("time"), of("tests") - of("skipped"), of("failures") + of("errors"), of("skipped"), name }'
+  done
+}
+
+# Runs the function of a stage, and sets result to ok or FAILED. A stage that runs tests must run at least one.
+stage() { # name, function
+  local begin=$SECONDS run failed skipped
+  echo "==== $1"
+  result=ok
+  touch "$scratch/mark"
+  rm -f "$scratch/expects-tests"
+  # In a condition bash would not stop the function at its first failing command.
+  set +e
+  (set -e; "$2")
+  [ $? = 0 ] || result=FAILED
+  set -e
+  read -r run failed skipped < <(classes | sed "s/$/ $1/" | tee -a "$scratch/classes" |
+    awk '{ run += $2; failed += $3; skipped += $4 } END { print run + 0, failed + 0, skipped + 0 }')
+  if [ -e "$scratch/expects-tests" ] && [ "$run" = 0 ]; then
+    echo 'the stage has run no test' >&2
+    result=FAILED
+  fi
+  echo "$1 $result $((SECONDS - begin)) $run $failed $skipped" >>"$scratch/summary"
+  echo "==== $1: $result after $((SECONDS - begin)) s; $run tests run, $failed failed, $skipped skipped"
+}
+
+# Maven compiles only what has changed, so the stages after verify use its classes.
+tests() { # options of Maven
+  touch "$scratch/expects-tests"
+  maven -Dfast test -Dtest.excludedGroups= "$@"
+}
+
+summary() {
+  if [ -s "$scratch/classes" ]; then
+    printf '\n%6s %6s  %-13s %s\n' s tests stage 'slowest test classes'
+    sort -rn "$scratch/classes" | awk 'NR <= 20 { printf "%6.1f %6d  %-13s %s\n", $1, $2, $6, $5 }'
+  fi
+  echo
+  awk 'BEGIN { row = "%-13s %-6s %6s %7s %7s %7s\n"; printf row, "stage", "", "s", "run", "failed", "skipped" }
+    { printf row, $1, $2, $3, $4, $5, $6; s += $3; run += $4; failed += $5; skipped += $6 }
+    END { printf row, "all", "", s, run, failed, skipped }' "$scratch/summary"
+  sed 's/^/!!!! /' "$scratch/notes"
+}
