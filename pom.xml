@@ -74,7 +74,7 @@
     <test.compilerLevel>1</test.compilerLevel>
     <test.argLine>-Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,timers,simulation,conformance,slow,container,history,figures,bugs</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>false</spotless.check.skip>
   </properties>

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** MVCC garbage collection removes overwritten versions, but keeps those that an open transaction can read. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
-@Tag("timers")
+@Tag("heavy")
 class GarbageCollectionTest {
     private static final int ROWS = 10;
     private static final int UPDATES = 1000;

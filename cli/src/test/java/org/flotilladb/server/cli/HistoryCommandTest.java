@@ -13,6 +13,7 @@ import org.flotilladb.testkit.history.OperationOutcome;
 import org.flotilladb.testkit.history.WorkloadKind;
 import org.flotilladb.testkit.history.file.HistoryReader;
 import org.flotilladb.testkit.history.file.HistoryWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ class HistoryCommandTest {
         "snapshot,foreign-keys",
         "read-committed,foreign-keys"
     })
+    @Tag("heavy")
     void historiesOfMemoryDatabaseAreValid(String level, String workload) {
         CapturedMain run = CapturedMain.run(
                 "history",

@@ -32,6 +32,7 @@ import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -81,6 +82,7 @@ class SecureClusterTest {
     }
 
     @Test
+    @Tag("heavy")
     void usersAreKnownAndForgottenOnAllNodes() throws Exception {
         List<String> three = start3();
         value(three.get(0), "main", "SA", "first", "CREATE USER app PASSWORD 'secret'");
@@ -278,6 +280,7 @@ class SecureClusterTest {
     }
 
     @Test
+    @Tag("heavy")
     void nodesJoinOnlyWithCertificateOfCluster() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE TABLE t (id INT PRIMARY KEY)");

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.SqlSession;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -26,6 +27,7 @@ class IndexedComparisonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTC", "America/New_York", "+05:30"})
+    @Tag("heavy")
     void indexFindsEqualValuesOfOtherTypes(String timeZone) throws SQLException {
         List<String> differences = new ArrayList<>();
         int compared = 0;

@@ -96,6 +96,7 @@ class RaftSimulationTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("simulation")
     void invariantsDetectSeededBug(SeededBug bug) {
         for (long seed = 1; seed <= BUG_SEEDS; seed++) {
             try {

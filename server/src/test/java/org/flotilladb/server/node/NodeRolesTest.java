@@ -42,7 +42,7 @@ class NodeRolesTest {
     }
 
     @Test
-    @Tag("timers")
+    @Tag("heavy")
     void secondApplicationReadsLocallyAndVotesWhenWitnessJoins() throws Exception {
         Connection second = start(1, ";JOIN=" + addresses.get(0));
         await(second, "EXPLAIN ANALYZE SELECT * FROM t WHERE id = 1", "replica lease of " + addresses.get(1));

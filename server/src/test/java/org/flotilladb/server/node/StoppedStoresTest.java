@@ -211,7 +211,7 @@ class StoppedStoresTest {
     }
 
     @Test
-    @Tag("timers")
+    @Tag("heavy")
     void newConnectionReopensFailedDirectory(@TempDir Path folder) throws Exception {
         Path logs = folder.resolve("one/log");
         Path away = folder.resolve("away");

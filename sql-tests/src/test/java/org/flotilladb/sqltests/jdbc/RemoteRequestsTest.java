@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,7 @@ class RemoteRequestsTest {
                 "n = (SELECT MAX(n) FROM t) + 1, u = n + 1 WHERE id = 1",
                 "n = n + 1, u = CASE id WHEN 1 THEN n + 1 END WHERE id <= 2"
             })
+    @Tag("heavy")
     void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String change) throws Exception {
         Callable<Void> writer = () -> {
             try (Connection connection = database.connect()) {

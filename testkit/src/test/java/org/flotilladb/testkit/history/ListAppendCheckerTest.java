@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.flotilladb.testkit.history.check.HistoryCheckers;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One invalid history for each anomaly, and valid ones. X and Y are lists. */
@@ -232,6 +233,7 @@ class ListAppendCheckerTest {
     }
 
     @Test
+    @Tag("heavy")
     void checkerHandles200000Operations() {
         ClientHistory history = new SerialLists(5).run(200_000).history();
         long beganNs = System.nanoTime();
