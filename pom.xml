@@ -21,6 +21,7 @@
     <module>proto</module>
     <module>region</module>
     <module>testkit</module>
+    <module>testkit/relocation</module>
     <module>engine</module>
     <module>driver</module>
     <module>server</module>
