@@ -15,7 +15,7 @@
     <!-- Its tests mostly wait for nodes, not for the processor. -->
     <test.forks>1</test.forks>
     <test.mode>concurrent</test.mode>
-    <test.threads>6</test.threads>
+    <test.threads>9</test.threads>
     <module.name>org.flotilladb.server</module.name>
   </properties>
 

@@ -65,7 +65,7 @@ class FileKillTest {
                 Long.toString(SEED + round),
                 round == 1 ? "create" : "go on");
         try (JavaProcess process =
-                JavaProcess.start(folder, List.of("-Xmx512m"), TpcbProcess.class.getName(), arguments, line -> {
+                JavaProcess.start(folder, JavaProcess.USUAL_OPTIONS, TpcbProcess.class.getName(), arguments, line -> {
                     String[] words = line.split(" ");
                     if (words[0].equals("try")) {
                         tried.add(Long.parseLong(words[1]));

@@ -52,7 +52,7 @@ class LiquibaseTest {
                 // An instance that waits for the lock of another one checks it once a second.
                 instances.add(JavaProcess.start(
                         folder,
-                        List.of("-Xmx256m", "-Dliquibase.changelogLockPollRate=1"),
+                        JavaProcess.usualOptionsAnd("-Xmx256m", "-Dliquibase.changelogLockPollRate=1"),
                         Instance.class.getName(),
                         List.of(folder.toString()),
                         line -> {}));

@@ -48,6 +48,11 @@ public final class JavaProcess implements AutoCloseable {
         this.err = new Output(process.errorReader(StandardCharsets.UTF_8), line -> {});
     }
 
+    /** Returns the default options and further ones, which take precedence. */
+    public static List<String> usualOptionsAnd(String... more) {
+        return Stream.concat(USUAL_OPTIONS.stream(), Stream.of(more)).toList();
+    }
+
     /** Starts {@code mainClass} in {@code directory}. */
     public static JavaProcess start(Path directory, String mainClass, List<String> arguments) throws IOException {
         return start(directory, USUAL_OPTIONS, mainClass, arguments, line -> {});

@@ -27,6 +27,7 @@ class DocumentedNamesTest {
     private static final Set<String> OTHER_NAMES = Set.of(
             "ConcurrencyFailureException", // Spring
             "Dockerfile",
+            "Progress.State", // inherited
             "currentValueFor", // a private field of H2
             "scanCount"); // in the output of EXPLAIN ANALYZE
 

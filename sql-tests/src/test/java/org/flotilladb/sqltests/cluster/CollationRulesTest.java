@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CollationRulesTest {
     private static final long TIMEOUT_MS = 60_000;
     /** Java 17 has rules for Swedish only in its own locale data. Java 25 does not have them. */
-    private static final List<String> OTHER_RULES = List.of("-Xmx512m", "-Djava.locale.providers=CLDR");
+    private static final List<String> OTHER_RULES = JavaProcess.usualOptionsAnd("-Djava.locale.providers=CLDR");
 
     private static final String FIND = "SELECT ID FROM CITY WHERE NAME = 'zurich'";
 

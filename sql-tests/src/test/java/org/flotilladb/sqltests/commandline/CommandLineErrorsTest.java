@@ -44,7 +44,7 @@ class CommandLineErrorsTest {
     @Test
     void unusableTemporaryDirectoryIsReported() throws Exception {
         String absent = folder.resolve("absent").toString();
-        List<String> options = List.of("-Xmx512m", "-Djava.io.tmpdir=" + absent);
+        List<String> options = JavaProcess.usualOptionsAnd("-Djava.io.tmpdir=" + absent);
         for (List<String> arguments : List.of(
                 shell("jdbc:flotilla:file:" + folder.resolve("d")), server(folder.resolve("d"), 7411, List.of()))) {
             assertErrorMessage(
@@ -214,7 +214,7 @@ class CommandLineErrorsTest {
         Path disk = Files.createDirectories(folder.resolve("disk"));
         Path saved = folder.resolve("saved");
         List<String> fill = JavaProcess.command(
-                List.of("-Xmx512m"),
+                JavaProcess.USUAL_OPTIONS,
                 MAIN,
                 List.of(
                         "shell",
@@ -289,7 +289,7 @@ class CommandLineErrorsTest {
 
     /** Expects one message that contains all {@code words}, ignoring case, and a non-zero exit code. */
     private void assertErrorMessage(List<String> arguments, String... words) throws Exception {
-        assertErrorMessage(JavaProcess.command(List.of("-Xmx512m"), MAIN, arguments), arguments, words);
+        assertErrorMessage(JavaProcess.command(JavaProcess.USUAL_OPTIONS, MAIN, arguments), arguments, words);
     }
 
     private void assertErrorMessage(List<String> command, List<String> shown, String... words) throws Exception {

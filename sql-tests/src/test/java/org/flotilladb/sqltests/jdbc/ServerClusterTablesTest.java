@@ -22,24 +22,29 @@ import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The system tables and admin functions on a cluster of three servers, and on databases in this process. */
 @Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ServerClusterTablesTest {
     @TempDir
-    private Path folder;
+    private static Path folder;
 
-    private final List<ServerNode> nodes = new ArrayList<>();
-    private List<String> addresses;
-    private Connection connection;
+    private static final List<ServerNode> nodes = new ArrayList<>();
+    private static List<String> addresses;
+    private static Connection connection;
 
-    @BeforeEach
-    void start() throws Exception {
+    @BeforeAll
+    @Timeout(300)
+    static void start() throws Exception {
         addresses = ReservedPorts.addresses(3);
         for (String address : addresses) {
             nodes.add(ServerNode.start(
@@ -55,8 +60,8 @@ class ServerClusterTablesTest {
         awaitValue("SELECT COUNT(*) FROM FLOTILLA.STORES WHERE ALIVE AND REGIONS > 0 AND LABELS <> ''", "3");
     }
 
-    @AfterEach
-    void stop() throws SQLException {
+    @AfterAll
+    static void stop() throws SQLException {
         if (connection != null) {
             connection.close();
         }
@@ -83,7 +88,9 @@ class ServerClusterTablesTest {
                         + " N.STATUS_VALUE = S.STORE_ID AND N.NODE = S.ADDRESS"));
     }
 
+    /** Runs last, because the other tests expect one Region. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void splitTableAndTransferLeaders() throws SQLException {
         execute("INSERT INTO accounts SELECT X, 0 FROM SYSTEM_RANGE(1, 300)");
         execute("CALL FLOTILLA_SPLIT('ACCOUNTS', 100, 200)");
@@ -208,13 +215,13 @@ class ServerClusterTablesTest {
         }
     }
 
-    private void execute(String sql) throws SQLException {
+    private static void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
     }
 
-    private String value(String sql, Object... parameters) throws SQLException {
+    private static String value(String sql, Object... parameters) throws SQLException {
         return value(connection, sql, parameters);
     }
 
@@ -230,7 +237,7 @@ class ServerClusterTablesTest {
     }
 
     /** Waits until the cluster has the expected state. The time limit of the test ends the wait. */
-    private void awaitValue(String sql, String expected) throws SQLException {
+    private static void awaitValue(String sql, String expected) throws SQLException {
         while (!expected.equals(value(sql))) {
             LockSupport.parkNanos(20_000_000);
         }

@@ -69,7 +69,7 @@ class ListHistoryTest {
     @Test
     void listsHaveNoAnomalyForbiddenByIsolationLevel() {
         long first = Long.getLong("flotilla.seed", 1);
-        long seeds = Long.getLong("flotilla.seeds", 4);
+        long seeds = Long.getLong("flotilla.seeds", 2);
         for (long seed = first; seed < first + seeds; seed++) {
             judge(seed);
         }

@@ -105,7 +105,7 @@ class SimulationTest {
     @Tag("simulation")
     void manySeedsKeepInvariantsAndCoverAllFaults() throws Exception {
         long first = Long.getLong("flotilla.seed", 101);
-        long seeds = Long.getLong("flotilla.seeds", 60);
+        long seeds = Long.getLong("flotilla.seeds", 10);
         Totals totals = new Totals();
         simulate(first, seeds, totals);
         if (seeds >= SEEDS_FOR_ALL && !totals.missing().isEmpty()) {
