@@ -12,6 +12,8 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,19 @@ class PushdownTest {
         return rows(connection, "EXPLAIN ANALYZE " + query).get(0);
     }
 
+    /**
+     * Repeats the query, because a Store answers with plain rows while it has no lease or an earlier commit still
+     * holds latches.
+     */
+    private static void assertPlanHas(Connection connection, String query, String... parts) throws SQLException {
+        String plan = plan(connection, query);
+        for (int i = 0; i < 600 && !Stream.of(parts).allMatch(plan::contains); i++) {
+            LockSupport.parkNanos(100_000_000);
+            plan = plan(connection, query);
+        }
+        assertTrue(Stream.of(parts).allMatch(plan::contains), plan);
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -62,7 +77,7 @@ class PushdownTest {
     void aggregateNeedsFewerRequestsThanTheRowsWould(String query) throws SQLException {
         // The rows alone would need 12 pages.
         assertTrue(database.requests("SELECT " + query) <= 5);
-        assertTrue(plan(database.flotilla, "SELECT " + query).contains("(aggregated at the Stores)"));
+        assertPlanHas(database.flotilla, "SELECT " + query, "(aggregated at the Stores)");
     }
 
     @Test
@@ -70,7 +85,7 @@ class PushdownTest {
         String query = "SELECT s FROM big WHERE n IN (7, 19999)";
         database.assertSame(query);
         // H2 counts the end of the scan, too.
-        assertTrue(plan(database.flotilla, query).contains("scanCount: 3 "));
+        assertPlanHas(database.flotilla, query, "scanCount: 3 ");
         try (Connection off = database.connect(";PUSHDOWN=FALSE")) {
             assertTrue(plan(off, query).contains("scanCount: 20001 "));
             database.assertSame("CREATE TABLE new_mirror (id INT)");
@@ -91,8 +106,7 @@ class PushdownTest {
         String query = "SELECT n, SUM(id) FROM indexed GROUP BY n";
 
         database.assertSame(query);
-        String plan = plan(database.flotilla, query);
-        assertTrue(plan.contains("group sorted") && plan.contains("(aggregated at the Stores)"), plan);
+        assertPlanHas(database.flotilla, query, "group sorted", "(aggregated at the Stores)");
     }
 
     @Test
@@ -141,8 +155,7 @@ class PushdownTest {
 
             assertEquals(List.of("1000|1009"), rows(connection, "SELECT COUNT(*), SUM(n) FROM written"));
             assertEquals(List.of("2000"), rows(connection, "SELECT id FROM written WHERE n > 1"));
-            assertTrue(plan(connection, "SELECT SUM(n) FROM written WHERE id < 400")
-                    .contains("at the Stores"));
+            assertPlanHas(connection, "SELECT SUM(n) FROM written WHERE id < 400", "at the Stores");
         }
     }
 
@@ -160,8 +173,7 @@ class PushdownTest {
         try (Connection connection = database.connect()) {
             connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
             connection.setAutoCommit(false);
-            assertTrue(plan(connection, "SELECT " + selected + " FROM " + table + " WHERE n = 2")
-                    .contains("at the Stores"));
+            assertPlanHas(connection, "SELECT " + selected + " FROM " + table + " WHERE n = 2", "at the Stores");
             rows(database.flotilla, "UPDATE " + table + " SET n = 2 WHERE id = 777");
             rows(connection, "UPDATE " + table + " SET n = 2 WHERE id = 1");
 
