@@ -27,7 +27,7 @@ class FileKillTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261124L);
 
     @Test
-    @Tag("process")
+    @Tag("slow")
     void acknowledgedTransactionsSurviveThreeKills(@TempDir Path folder) throws Exception {
         killAgainAndAgain(folder, 3);
     }
