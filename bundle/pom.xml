@@ -16,6 +16,8 @@
     <!-- The two libraries that stay outside the jar. -->
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <!-- The scope keeps it out of the published pom. -->
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
