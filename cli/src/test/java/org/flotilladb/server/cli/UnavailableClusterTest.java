@@ -67,7 +67,11 @@ class UnavailableClusterTest {
         }
         String last = addresses.get(0);
         // The node reports the other nodes after its next check.
-        CapturedMain status = await(run -> run.out().contains(last + "\tmissing_nodes\t"), "status", all);
+        CapturedMain status = await(
+                run -> run.out().contains(last + "\tmissing_nodes\t")
+                        && run.out().contains("\twithout_majority_ms\t"),
+                "status",
+                all);
         assertEquals(1, status.code());
         assertContains(
                 status.out(),

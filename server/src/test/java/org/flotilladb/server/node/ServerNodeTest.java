@@ -85,8 +85,8 @@ class ServerNodeTest {
                         three.get(0), as(0, three).setClusterId(9).setStoreId(7).build()),
                 "a node without a cluster accepts one that knows of it");
         ServerNode second = start("n1", three.get(1), three);
-        String waits = notices.poll(60, TimeUnit.SECONDS);
-        assertTrue(waits.contains("waits for " + three.get(2) + " (connection refused)"), waits);
+        // The first node may have reported the second one, too.
+        awaitNotice("waits for " + three.get(2) + " (connection refused)");
         assertFalse(second.hasCluster());
         ServerNode third = start("n2", three.get(2), three);
         value(three, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
@@ -169,6 +169,7 @@ class ServerNodeTest {
             start("n" + i, three.get(i), three);
         }
         value(three, "d", "CREATE TABLE t (id INT PRIMARY KEY)");
+        awaitRegistered(three.get(0), 1, three);
         stop(nodes.get(0));
         SQLException e = assertThrows(
                 SQLException.class,
@@ -225,10 +226,7 @@ class ServerNodeTest {
         List<String> others = ReservedPorts.addresses(1);
         start("n0", three.get(0), three);
         ServerNode mistyped = start("n1", three.get(1), List.of(three.get(0), three.get(1), others.get(0)));
-        String waits = "";
-        while (!waits.contains("another --peers list")) {
-            waits = notices.poll(60, TimeUnit.SECONDS);
-        }
+        String waits = awaitNotice("another --peers list");
         assertTrue(waits.contains("127.0.0.1:"), waits);
         stop(mistyped);
         start("n1", three.get(1), three);
@@ -240,6 +238,14 @@ class ServerNodeTest {
         String errorMessage = fatal.get(60, TimeUnit.SECONDS);
         assertTrue(
                 errorMessage.contains("another --peers list"), "a started cluster has the right list: " + errorMessage);
+    }
+
+    private String awaitNotice(String part) throws InterruptedException {
+        String notice = notices.take();
+        while (!notice.contains(part)) {
+            notice = notices.take();
+        }
+        return notice;
     }
 
     /** A handshake policy that accepts every node and records its handshake. */

@@ -133,7 +133,7 @@ class MajorityRecoveryTest {
                 ADDRESSES.get(node),
                 logs.get(node),
                 data.get(node),
-                new SurvivingStore.Environment(new SystemClock(), SeededRandom.fromSystem(), new LocalTransport(null)));
+                new SurvivingStore.Environment(new SystemClock(), new SeededRandom(node), new LocalTransport(null)));
     }
 
     private void assertAllRowsExist() {
