@@ -349,6 +349,9 @@ public final class NettyServer implements AutoCloseable {
                 throw new ProtocolException("the first frame is no handshake");
             }
             Handshake handshake = first.getHandshake();
+            // Read before the decision. A node may learn its cluster at any moment, and a client of this cluster would
+            // take a rejection with the new id as final.
+            Handshake own = policy.own();
             String refused = login.hasBegun() ? null : policy.rejectionReason(handshake);
             if (refused != null) {
                 // Each reason is logged once, because the other side may repeat its attempts.
@@ -358,9 +361,7 @@ public final class NettyServer implements AutoCloseable {
                             context.channel().remoteAddress(),
                             refused);
                 }
-                reject(
-                        context,
-                        policy.own().toBuilder().setRefused(refused).setRefusedForGood(policy.isPermanent(handshake)));
+                reject(context, own.toBuilder().setRefused(refused).setRefusedForGood(policy.isPermanent(handshake)));
             } else if (login.isRequired()) {
                 login.next(context, handshake, outcome -> continueLogin(context, outcome));
             } else {

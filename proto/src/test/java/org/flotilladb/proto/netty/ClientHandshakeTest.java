@@ -112,12 +112,21 @@ class ClientHandshakeTest {
                 List.of(0L, 0L, 0L), node.clients(), "one connection for each request, until the cluster is known");
     }
 
+    @Test
+    void nodeThatLearnsItsClusterDuringTheHandshakeDoesNotRejectTheClientPermanently() throws Exception {
+        assertEquals(null, ask(new Node(0xa1, 0).address()));
+        Node founder = new Node(0, 0);
+        founder.learnsClusterAfterRejection = true;
+        assertEquals(null, askUntilNot(Failure.Kind.NOT_SENT, founder.address()));
+    }
+
     /** Belongs to a cluster. Responds to each request with the cluster id of the client's handshake. */
     private final class Node implements HandshakePolicy, MessageHandler {
         private final AtomicLong clusterId;
         private final List<Long> clients = new ArrayList<>();
         private final NettyServer server;
         private long requests;
+        private volatile boolean learnsClusterAfterRejection;
 
         Node(long clusterId, int port) throws IOException {
             this.clusterId = new AtomicLong(clusterId);
@@ -141,7 +150,9 @@ class ClientHandshakeTest {
         @Override
         public synchronized String rejectionReason(Handshake remote) {
             clients.add(remote.getClusterId());
-            return null;
+            return learnsClusterAfterRejection && clusterId.compareAndSet(0, remote.getClusterId())
+                    ? "no cluster yet"
+                    : null;
         }
 
         @Override
