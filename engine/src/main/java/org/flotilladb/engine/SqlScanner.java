@@ -15,14 +15,28 @@ public final class SqlScanner {
         DOLLAR_QUOTED
     }
 
+    /** H2 needs no space between a number and a name, so the scanner follows each number to its end. */
+    private enum Lexeme {
+        /** A name or keyword, which may contain {@code $$}. */
+        WORD,
+        /** {@code ?} or {@code $}, and the digits of an index. */
+        PARAMETER,
+        INTEGER,
+        /** The letter L after an integer. */
+        SUFFIX,
+        FRACTION,
+        EXPONENT,
+        OTHER
+    }
+
     private Part part = Part.CODE;
     private char quote;
     /** The number of open comments. H2 nests them. */
     private int depth;
     /** The character before the next one, or 0 if it was the end of a delimiter. */
     private char previous;
-    /** Whether the previous character belongs to a name or keyword, which may contain {@code $$}. */
-    private boolean inWord;
+    /** What the previous character belongs to. */
+    private Lexeme lexeme = Lexeme.OTHER;
 
     /**
      * Returns the code of a text, with the same length. Comments and white space become spaces, and characters within quotes become
@@ -80,18 +94,48 @@ public final class SqlScanner {
             begin(Part.LINE_COMMENT);
         } else if (before == '/' && c == '*') {
             begin(Part.BLOCK_COMMENT);
-        } else if (before == '$' && c == '$' && !inWord) {
+        } else if (before == '$' && c == '$' && lexeme != Lexeme.WORD) {
             begin(Part.DOLLAR_QUOTED);
         } else {
-            inWord = Character.isJavaIdentifierPart(c) && (inWord || (c != '$' && Character.isJavaIdentifierStart(c)));
+            lexeme = nextLexeme(before, c);
         }
+    }
+
+    private Lexeme nextLexeme(char before, char c) {
+        // Outside quotes, H2 accepts a supplementary character only in a name.
+        if (Character.isSurrogate(c) || (lexeme == Lexeme.WORD && Character.isJavaIdentifierPart(c))) {
+            return Lexeme.WORD;
+        }
+        boolean isDigit = c >= '0' && c <= '9';
+        boolean hasMantissa = lexeme == Lexeme.INTEGER || lexeme == Lexeme.FRACTION;
+        if ((isDigit && lexeme == Lexeme.PARAMETER)
+                || ((isDigit || c == '_') && (hasMantissa || lexeme == Lexeme.EXPONENT))
+                || ((c == '+' || c == '-') && lexeme == Lexeme.EXPONENT && (before == 'E' || before == 'e'))) {
+            return lexeme;
+        } else if (hasMantissa && (c == 'E' || c == 'e')) {
+            return Lexeme.EXPONENT;
+        } else if (lexeme == Lexeme.INTEGER && (c == 'L' || c == 'l')) {
+            return Lexeme.SUFFIX;
+        } else if (lexeme == Lexeme.INTEGER && c == '.') {
+            return Lexeme.FRACTION;
+        } else if (isDigit) {
+            return before == '.' ? Lexeme.FRACTION : Lexeme.INTEGER;
+        } else if (c == '?' || c == '$') {
+            return Lexeme.PARAMETER;
+        }
+        return Character.isJavaIdentifierStart(c) ? Lexeme.WORD : Lexeme.OTHER;
+    }
+
+    /** Whether the last character belongs to a name or keyword without quotes. */
+    public boolean inWord() {
+        return lexeme == Lexeme.WORD;
     }
 
     private void begin(Part next) {
         part = next;
         depth += next == Part.BLOCK_COMMENT ? 1 : 0;
         previous = 0;
-        inWord = false;
+        lexeme = Lexeme.OTHER;
     }
 
     private void endIf(boolean ends) {

@@ -1,6 +1,8 @@
 package org.flotilladb.engine.internal.guard;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.engine.SqlScanner;
 import org.h2.engine.Mode;
@@ -39,18 +41,28 @@ final class SqlTokens {
     private final String sql;
     private final String code;
     private final List<Token> tokens = new ArrayList<>();
+    /** The positions within names and keywords. Other letters belong to numbers. */
+    private final BitSet words = new BitSet();
+
     private int at;
 
     private SqlTokens(String sql) {
         this.sql = sql;
         this.code = SqlScanner.code(sql);
+        SqlScanner scanner = new SqlScanner();
+        for (int i = 0; i < sql.length(); i++) {
+            scanner.accept(sql.charAt(i));
+            if (scanner.inWord()) {
+                words.set(i);
+            }
+        }
     }
 
     /** @param mode the SQL compatibility mode, in which the names may have other forms */
     static List<Token> of(String sql, Mode mode) {
         // The scanner does not know that # begins a name, and would take $$ after it for a quote.
         String text = mode.supportPoundSymbolForColumnNames ? sql.replace('#', OTHER_LETTER) : sql;
-        SqlTokens reader = new SqlTokens(mode.squareBracketQuotedNames ? withoutBrackets(text) : text);
+        SqlTokens reader = new SqlTokens(withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text));
         while (reader.at < reader.code.length()) {
             reader.readToken();
         }
@@ -74,6 +86,28 @@ final class SqlTokens {
         return result.toString();
     }
 
+    /**
+     * Replaces the keywords of JDBC escapes such as {@code {fn UPPER('x')}} by spaces. H2 does this before it reads
+     * tokens, also if no space follows.
+     */
+    private static String withoutEscapes(String sql) {
+        SqlScanner scanner = new SqlScanner();
+        char[] text = sql.toCharArray();
+        boolean afterBrace = false;
+        for (int i = 0; i < text.length; i++) {
+            if (afterBrace) {
+                for (String escape : REMOVED_ESCAPES) {
+                    if (sql.regionMatches(true, i, escape, 0, escape.length())) {
+                        Arrays.fill(text, i, i + escape.length(), ' ');
+                    }
+                }
+            }
+            char c = sql.charAt(i);
+            afterBrace = scanner.accept(text[i]) && (c == '{' || (afterBrace && Character.isSpaceChar(c)));
+        }
+        return new String(text);
+    }
+
     private void readToken() {
         int start = at;
         int first = code.codePointAt(at);
@@ -87,7 +121,7 @@ final class SqlTokens {
         } else if (code.startsWith("$$", at)) {
             at++;
             skipQuoted();
-        } else if (Character.isJavaIdentifierStart(first) && first != '$') {
+        } else if (words.get(at) && Character.isJavaIdentifierStart(first)) {
             while (at < code.length() && Character.isJavaIdentifierPart(code.codePointAt(at))) {
                 at += Character.charCount(code.codePointAt(at));
             }
@@ -96,26 +130,10 @@ final class SqlTokens {
             } else {
                 add(Kind.WORD, code.substring(start, at));
             }
-        } else if (first == '{') {
-            at++;
-            skipEscape();
         } else {
             at += Character.charCount(first);
             if (SYMBOLS.indexOf(first) >= 0) {
                 add(Kind.SYMBOL, code.substring(start, at));
-            }
-        }
-    }
-
-    /** Skips the beginning of a JDBC escape such as {@code {fn UPPER('x')}}. H2 also removes it if no space follows. */
-    private void skipEscape() {
-        while (at < code.length() && code.charAt(at) == ' ') {
-            at++;
-        }
-        for (String escape : REMOVED_ESCAPES) {
-            if (code.regionMatches(true, at, escape, 0, escape.length())) {
-                at += escape.length();
-                return;
             }
         }
     }

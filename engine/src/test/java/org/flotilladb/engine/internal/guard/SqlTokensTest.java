@@ -36,7 +36,7 @@ class SqlTokensTest {
         "{", "}", "[", "]", "fn", "oj", "d", "ts", "params", "?", "=", "@", ";", ".", "1", "0x", "_", "U&", "u&\"",
                 "N'", "X", "E",
         "\\0046", "!0046", " UESCAPE '!'", " uescape '\\'", "F", "G", "FILE", "\u0131", "\u00e4", "#", "\\", "&", "|",
-                ","
+                ",", "1E0", "L", "+", "\ud801\udc00"
     };
 
     /** The private parts of H2's tokenizer. */
@@ -104,6 +104,28 @@ class SqlTokensTest {
             }
         }
         assertTrue(valid > TEXTS / 1000, "valid texts with calls: " + valid);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT TOP 1E0FILE_READ('x')",
+                "SELECT TOP 1.e+0FILE_READ('x')",
+                "SELECT TOP {fn1E0FILE_READ('x') }",
+                "SELECT { fnFILE_READ('x') }",
+                "SELECT {\nfnFILE_READ('x') }",
+                "SELECT TOP 1LFILE_READ('x')",
+                "SELECT TOP 1_0FILE_READ('x')",
+                "SELECT TOP ?1LINK_SCHEMA('x')",
+                "SELECT TOP 1E0$$'$$, FILE_READ('x') --'",
+                "SELECT 1 AS \ud801\udc00$$, FILE_READ('x') --$$"
+            })
+    void numbersAndNamesEndWhereH2EndsThem(String sql) throws Exception {
+        try (JdbcConnection connection = (JdbcConnection) DriverManager.getConnection("jdbc:h2:mem:")) {
+            assertEquals(
+                    expected(connection, new H2Tokenizer(connection), sql),
+                    calls(SqlTokens.of(sql, Mode.getRegular())));
+        }
     }
 
     private static Set<String> expected(JdbcConnection connection, H2Tokenizer h2, String sql)
