@@ -143,6 +143,10 @@ class RepairedStoresTest {
                 for (int row = i; row < ROWS; row += 4) {
                     batch.put(Family.WRITE, key(row), value(row));
                 }
+                if (i == 3) {
+                    // The compaction below may fail before its first write.
+                    batch.put(Family.META, NOTE, NOTE);
+                }
                 store.write(batch);
             }
             if (i == 2) {
