@@ -25,7 +25,7 @@ class ResourceLeakTest {
     Path directory;
 
     @Test
-    @Tag("slow")
+    @Tag("process")
     void repeatedUseLeaksNoObjects() throws IOException {
         assertNothingLeft(20, 20);
     }
