@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.proto.ResponseWait;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
@@ -116,7 +117,9 @@ public final class BlockingCalls {
                 case REFUSED -> KeySpaceException.Kind.REFUSED;
                 case INTERNAL -> KeySpaceException.Kind.INTERNAL;
             };
-            return new KeySpaceException(kind, client.getMessage(), client);
+            return kind == KeySpaceException.Kind.READ_AGAIN
+                    ? new KeySpaceException(RemoteReadReason.ROW_CHANGED)
+                    : new KeySpaceException(kind, client.getMessage(), client);
         }
         if (cause instanceof StorageException storage) {
             return new KeySpaceException(

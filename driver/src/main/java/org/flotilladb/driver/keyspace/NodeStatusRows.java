@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.proto.NodeStatusResponse;
 
 /** Converts the status of a node into the rows of {@code FLOTILLA_STATUS()}. */
@@ -31,6 +32,10 @@ public final class NodeStatusRows {
         lines.add(new NodeCounter(node, "reads_stale", Long.toString(status.getStaleReads())));
         lines.add(new NodeCounter(node, "reads_closed", Long.toString(status.getClosedReads())));
         lines.add(new NodeCounter(node, "reads_timestamp", Long.toString(status.getTimestampReads())));
+        for (RemoteReadReason reason : RemoteReadReason.values()) {
+            String name = reason.counterName();
+            lines.add(new NodeCounter(node, name, Long.toString(status.getRemoteQueriesOrDefault(name, 0))));
+        }
         lines.add(new NodeCounter(node, "lease_holder_wait_ms", Long.toString(status.getLeaseHolderWaitMs())));
         lines.add(new NodeCounter(node, "transactions_waiting", Long.toString(status.getTransactionsWaiting())));
         lines.add(new NodeCounter(node, "process_cpu_ms", Long.toString(status.getProcessCpuMs())));

@@ -8,6 +8,7 @@ import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
@@ -93,6 +94,11 @@ public final class RegionKeySpace implements KeySpace {
     @Override
     public boolean servesNewest() {
         return client.servesNewest();
+    }
+
+    @Override
+    public void countRemoteQuery(RemoteReadReason reason) {
+        client.countRemoteQuery(reason.counterName());
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.List;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
@@ -91,8 +92,7 @@ final class RegionKeyTransaction implements KeyTransaction {
      */
     private void requireTimestamp() {
         if (transaction.newest().isOn()) {
-            throw new KeySpaceException(
-                    KeySpaceException.Kind.READ_AGAIN, "a statement that reads the newest versions locks or writes");
+            throw new KeySpaceException(RemoteReadReason.LOCKING);
         }
     }
 

@@ -27,6 +27,9 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** Counts a query that reads at a timestamp, in the {@link #status} of the node in this process, if there is one. */
+    default void countRemoteQuery(RemoteReadReason reason) {}
+
     /** Whether no other process can use the key space while it is open here. */
     default boolean isOfThisProcess() {
         return false;

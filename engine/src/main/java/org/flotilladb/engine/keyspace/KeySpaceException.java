@@ -9,19 +9,34 @@ public final class KeySpaceException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Kind kind;
+    private final RemoteReadReason reason;
 
     public KeySpaceException(Kind kind, String message) {
         super(message);
         this.kind = kind;
+        this.reason = null;
+    }
+
+    /** An error of the kind READ_AGAIN. */
+    public KeySpaceException(RemoteReadReason reason) {
+        super("The statement must read at a timestamp, because " + reason.text() + ".");
+        this.kind = Kind.READ_AGAIN;
+        this.reason = reason;
     }
 
     public KeySpaceException(Kind kind, String message, Throwable cause) {
         super(message, cause);
         this.kind = kind;
+        this.reason = null;
     }
 
     public Kind kind() {
         return kind;
+    }
+
+    /** Why the statement must read again; null for other kinds than READ_AGAIN. */
+    public RemoteReadReason reason() {
+        return reason;
     }
 
     /** The kinds of errors, with the SQLState and the error code of H2 that users receive. */

@@ -28,6 +28,11 @@ public interface KeyTransaction {
         return false;
     }
 
+    /** Why the last call of {@link #readNewest} has returned false. */
+    default RemoteReadReason whyNotNewest() {
+        return RemoteReadReason.NO_NODE;
+    }
+
     /**
      * Like {@link #readNewest}, for processes without a replica. A replica in another process serves the first read of
      * the statement with one request. Every further read fails with READ_AGAIN.

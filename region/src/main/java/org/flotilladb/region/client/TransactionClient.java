@@ -92,6 +92,13 @@ public final class TransactionClient {
         return regionClient().environment().local() != null;
     }
 
+    /** Adds a query to a counter of the node in this process, if there is one. */
+    public void countRemoteQuery(String counter) {
+        if (hasLocalNode()) {
+            regionClient.environment().local().countRemoteQuery(counter);
+        }
+    }
+
     public PlacementClient placement() {
         return regionClient.placement();
     }

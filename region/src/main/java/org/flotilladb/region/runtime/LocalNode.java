@@ -41,6 +41,9 @@ public interface LocalNode extends LocalReads {
     /** The version of the cluster as this node knows it, see {@link org.flotilladb.proto.ClusterVersion}. */
     int clusterVersion();
 
+    /** Counts a query of this process that read at a timestamp. The SQL layer has one counter for each of its few reasons. */
+    void countRemoteQuery(String counter);
+
     /**
      * The newest rows of the Region that holds a key, or null if this node cannot serve them on this thread. This is
      * the case without a replica, without leadership or a replica lease, and before the replica has applied its log. A

@@ -401,6 +401,11 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         return cluster.clusterVersion();
     }
 
+    @Override
+    public void countRemoteQuery(String counter) {
+        counters.remoteQuery(counter);
+    }
+
     /** Records the address that a connecting Store has named. An empty address is ignored. */
     public void met(long otherStoreId, String address) {
         loop.submit(() -> cluster.updateAddress(otherStoreId, address));

@@ -38,6 +38,7 @@ public final class ProcessStatus {
                 .setStaleReads(store.counters().staleReads())
                 .setClosedReads(store.counters().closedReads())
                 .setTimestampReads(store.counters().timestampReads())
+                .putAllRemoteQueries(store.counters().remoteQueries())
                 .setLeaseHolderWaitMs(store.counters().leaseHolderWaitMs())
                 .setTransactionsWaiting(store.counters().waiting())
                 .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())

@@ -1,5 +1,8 @@
 package org.flotilladb.region.store.common;
 
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.flotilladb.proto.CheckVerdict;
@@ -74,6 +77,19 @@ public final class StoreCounters {
     private final LongAdder closedReads = new LongAdder();
     private final LongAdder timestampReads = new LongAdder();
     private final AtomicLong leaseHolderWaitNs = new AtomicLong();
+
+    private final Map<String, LongAdder> remoteQueries = new ConcurrentSkipListMap<>();
+
+    public void remoteQuery(String counter) {
+        remoteQueries.computeIfAbsent(counter, name -> new LongAdder()).increment();
+    }
+
+    /** Queries of this process that read at a timestamp, by the name of the counter for their reason. */
+    public Map<String, Long> remoteQueries() {
+        Map<String, Long> sums = new TreeMap<>();
+        remoteQueries.forEach((counter, count) -> sums.put(counter, count.sum()));
+        return sums;
+    }
 
     public void staleRead() {
         staleReads.increment();

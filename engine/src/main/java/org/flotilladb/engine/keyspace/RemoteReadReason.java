@@ -1,0 +1,35 @@
+package org.flotilladb.engine.keyspace;
+
+import java.util.Locale;
+
+/** Why a query reads at a timestamp, which may need messages, instead of the newest versions in its process. */
+public enum RemoteReadReason {
+    NO_NODE("this process has no node"),
+    NO_REPLICA("this node has no replica of the rows"),
+    NO_LEASE("the replica of this node has no lease yet"),
+    NOT_APPLIED("the replica of this node has not applied its log in time"),
+    ROW_LOCKED("another transaction is committing a row that the query reads"),
+    ROW_CHANGED("rows changed while the query read them"),
+    RANGE_CHANGED("a Region split, merged or changed its leader during the query"),
+    ISOLATION("the isolation level is not READ COMMITTED"),
+    LOCKING("the query locks or writes rows"),
+    FUNCTION("the query calls a function that is not deterministic or has effects"),
+    SEQUENCE("the query uses a sequence"),
+    CATALOG_CHANGED("the catalog has changed");
+
+    private final String text;
+
+    RemoteReadReason(String text) {
+        this.text = text;
+    }
+
+    /** The reason for users, as a clause that can follow "because". */
+    public String text() {
+        return text;
+    }
+
+    /** The name of the counter in {@code FLOTILLA_STATUS()}. Nodes exchange these names, so a constant keeps its name. */
+    public String counterName() {
+        return "remote_queries_" + name().toLowerCase(Locale.ROOT);
+    }
+}
