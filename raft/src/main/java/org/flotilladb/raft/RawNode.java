@@ -358,6 +358,17 @@ public final class RawNode {
         return Entry.dataBytes(node.log.entries(index + 1, node.log.lastIndex() + 1, Long.MAX_VALUE));
     }
 
+    /**
+     * The entries of a range, including entries that are not stored yet. Empty if the log does not have all of them.
+     *
+     * @param last the last index, inclusive
+     */
+    public List<Entry> entries(long first, long last) {
+        return first < node.log.firstIndex() || last > node.log.lastIndex() || first > last
+                ? List.of()
+                : node.log.entries(first, last + 1, Long.MAX_VALUE);
+    }
+
     /** The term of an entry in this peer's log, or -1 if the entry is compacted or missing. */
     public long termOf(long index) {
         return node.log.term(index);

@@ -33,6 +33,7 @@ class HistoryCommandTest {
         "snapshot,sets",
         "snapshot,monotonic-reads",
         "read-committed,monotonic-reads",
+        "read-committed,causal-reads",
         "snapshot,unique-keys",
         "snapshot,foreign-keys",
         "read-committed,foreign-keys"

@@ -5,10 +5,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.proto.ResponseWait;
+import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.runtime.StorageException;
 import org.h2.message.DbException;
 
@@ -25,6 +28,15 @@ public final class BlockingCalls {
     /** Waits for the response of a request that can be cancelled. */
     static <T> T await(CompletableFuture<T> response) {
         return await(response, false);
+    }
+
+    /** Waits for a read. Repeats a read of the newest versions on this thread when its obstacle has ended. */
+    static <T> T read(Transaction transaction, Supplier<CompletableFuture<T>> read) {
+        CompletableFuture<T> response = read.get();
+        while (response.isCompletedExceptionally() && await(transaction.newest().awaitRetry())) {
+            response = read.get();
+        }
+        return await(response);
     }
 
     /**
@@ -94,6 +106,19 @@ public final class BlockingCalls {
         }
     }
 
+    /** The modules engine and region do not depend on each other, so each of them has its own enum. */
+    static RemoteReadReason reason(ReadObstacle obstacle) {
+        return switch (obstacle) {
+            case NO_NODE -> RemoteReadReason.NO_NODE;
+            case NO_REPLICA -> RemoteReadReason.NO_REPLICA;
+            case NO_LEASE -> RemoteReadReason.NO_LEASE;
+            case NOT_APPLIED -> RemoteReadReason.NOT_APPLIED;
+            case ROW_LOCKED -> RemoteReadReason.ROW_LOCKED;
+            case ROW_CHANGED -> RemoteReadReason.ROW_CHANGED;
+            case RANGE_CHANGED -> RemoteReadReason.RANGE_CHANGED;
+        };
+    }
+
     static KeySpaceException convert(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {
@@ -118,7 +143,7 @@ public final class BlockingCalls {
                 case INTERNAL -> KeySpaceException.Kind.INTERNAL;
             };
             return kind == KeySpaceException.Kind.READ_AGAIN
-                    ? new KeySpaceException(RemoteReadReason.ROW_CHANGED)
+                    ? new KeySpaceException(reason(client.obstacle()))
                     : new KeySpaceException(kind, client.getMessage(), client);
         }
         if (cause instanceof StorageException storage) {

@@ -108,7 +108,7 @@ final class MergedCursor implements KeyCursor {
                     : transaction.tryScan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
             boolean isRemote = next == Page.NOT_SERVED;
             if (isRemote) {
-                next = BlockingCalls.await(ahead != null ? ahead : requestPage());
+                next = ahead != null ? BlockingCalls.await(ahead) : BlockingCalls.read(transaction, this::requestPage);
             }
             page = next.rows();
             pageAt = 0;

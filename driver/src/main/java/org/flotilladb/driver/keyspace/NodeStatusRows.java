@@ -29,6 +29,8 @@ public final class NodeStatusRows {
         lines.add(new NodeCounter(node, "dropped_ranges_removed", Long.toString(status.getDroppedRangesRemoved())));
         lines.add(new NodeCounter(node, "reads_newest_leader", Long.toString(status.getNewestReadsAtLeaders())));
         lines.add(new NodeCounter(node, "reads_newest_replica", Long.toString(status.getNewestReadsAtReplicas())));
+        lines.add(new NodeCounter(
+                node, "reads_newest_several_regions", Long.toString(status.getNewestReadsOfSeveralRegions())));
         lines.add(new NodeCounter(node, "reads_stale", Long.toString(status.getStaleReads())));
         lines.add(new NodeCounter(node, "reads_closed", Long.toString(status.getClosedReads())));
         lines.add(new NodeCounter(node, "reads_timestamp", Long.toString(status.getTimestampReads())));

@@ -14,6 +14,8 @@ import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.region.runtime.StaleReads;
 
 /**
  * Implements a transaction of the SQL engine. Each method blocks until the transaction client has the result. Used by
@@ -22,6 +24,8 @@ import org.flotilladb.region.client.common.ClientException;
 final class RegionKeyTransaction implements KeyTransaction {
     private final Transaction transaction;
     private final TransactionMode mode;
+    /** Why the last statement could not read the newest versions; null if it could. */
+    private ReadObstacle obstacle;
 
     RegionKeyTransaction(Transaction transaction, TransactionMode mode) {
         this.transaction = transaction;
@@ -45,18 +49,41 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public boolean readNewest(byte[] key, boolean steady) {
-        boolean served = transaction.newest().tryBegin(key, steady)
-                || BlockingCalls.await(transaction.newest().begin(key));
         Staleness staleness = mode.staleness();
-        if (staleness == null) {
-            return served;
+        obstacle = transaction.newest().begin(key, steady, staleness == null ? null : new SessionLimits(staleness));
+        return obstacle == null;
+    }
+
+    @Override
+    public RemoteReadReason whyNotNewest() {
+        if (mode.isolation() != TransactionMode.Isolation.READ_COMMITTED) {
+            return RemoteReadReason.ISOLATION;
         }
-        if (served) {
-            staleness.sees(transaction.newest().regionId(), transaction.client().nowNs());
-            return true;
+        return obstacle == null ? RemoteReadReason.NO_NODE : BlockingCalls.reason(obstacle);
+    }
+
+    /** The limits of the session for old rows. */
+    private final class SessionLimits implements StaleReads {
+        private final Staleness staleness;
+
+        SessionLimits(Staleness staleness) {
+            this.staleness = staleness;
         }
-        return staleness.isAllowed()
-                && transaction.newest().tryBeginStale(key, staleness.maxAgeNs(), staleness::floorNs);
+
+        @Override
+        public long maxAgeNs() {
+            return staleness.maxAgeNs();
+        }
+
+        @Override
+        public long floorNs(long regionId) {
+            return staleness.floorNs(regionId);
+        }
+
+        @Override
+        public void readsNewest(long regionId) {
+            staleness.sees(regionId, transaction.client().nowNs());
+        }
     }
 
     @Override
@@ -98,7 +125,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public byte[] get(byte[] key) {
-        return BlockingCalls.await(transaction.get(key));
+        return BlockingCalls.read(transaction, () -> transaction.get(key));
     }
 
     @Override
@@ -106,7 +133,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         if (keys.isEmpty()) {
             return List.of();
         }
-        List<byte[]> newest = BlockingCalls.await(transaction.getAll(keys));
+        List<byte[]> newest = BlockingCalls.read(transaction, () -> transaction.getAll(keys));
         if (mark < 0) {
             return newest;
         }
@@ -123,12 +150,12 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public List<byte[]> getAllCommitted(List<byte[]> keys) {
-        return keys.isEmpty() ? List.of() : BlockingCalls.await(transaction.getAllCommitted(keys));
+        return keys.isEmpty() ? List.of() : BlockingCalls.read(transaction, () -> transaction.getAllCommitted(keys));
     }
 
     @Override
     public List<byte[]> peekAll(List<byte[]> keys) {
-        return BlockingCalls.await(transaction.peekAll(keys));
+        return BlockingCalls.read(transaction, () -> transaction.peekAll(keys));
     }
 
     @Override

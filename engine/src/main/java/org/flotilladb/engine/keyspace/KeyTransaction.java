@@ -14,14 +14,16 @@ public interface KeyTransaction {
 
     /**
      * Lets a read-only statement under READ_COMMITTED read the newest versions without a timestamp. Called after {@link
-     * #beginStatement}. The statement then reads the part of the key space that contains this key as of one moment
-     * after the start of this call. Reads outside that part and all writes fail with READ_AGAIN; the caller then runs
-     * the statement again at a timestamp.
+     * #beginStatement}. The statement then reads any keys as of one moment after the start of this call. A read waits
+     * briefly for a commit of its rows. Reads that this process cannot serve and all writes fail with READ_AGAIN; the
+     * caller then runs the statement again at a timestamp. This call itself never waits.
      *
-     * <p>If the mode allows stale reads and this process cannot serve the newest versions, the versions may be as old
-     * as the mode allows.
+     * <p>If the mode allows stale reads and this process cannot serve the newest versions, the versions of one part of
+     * the key space may be as old as the mode allows.
      *
-     * @param steady whether the statement will read more than a few keys
+     * @param key a key in the first part of the key space that the statement reads
+     * @param steady whether the statement may read more than about a thousand rows, of which some are being written. Its
+     *     first read then waits for all commits in progress in its part of the key space, because later reads cannot
      * @return false if no replica in this process can serve the read now; the call then has no effect
      */
     default boolean readNewest(byte[] key, boolean steady) {

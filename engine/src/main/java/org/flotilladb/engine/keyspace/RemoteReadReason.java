@@ -4,13 +4,13 @@ import java.util.Locale;
 
 /** Why a query reads at a timestamp, which may need messages, instead of the newest versions in its process. */
 public enum RemoteReadReason {
-    NO_NODE("this process has no node"),
+    NO_NODE("the client has no node of its own, and one request is not sufficient"),
     NO_REPLICA("this node has no replica of the rows"),
     NO_LEASE("the replica of this node has no lease yet"),
     NOT_APPLIED("the replica of this node has not applied its log in time"),
     ROW_LOCKED("another transaction is committing a row that the query reads"),
     ROW_CHANGED("rows changed while the query read them"),
-    RANGE_CHANGED("a Region split, merged or changed its leader during the query"),
+    RANGE_CHANGED("a Region is splitting, merging or moving"),
     ISOLATION("the isolation level is not READ COMMITTED"),
     LOCKING("the query locks or writes rows"),
     FUNCTION("the query calls a function that is not deterministic or has effects"),

@@ -147,7 +147,7 @@ public final class Transaction {
      */
     public CompletableFuture<String> describeReads(byte[] key) {
         if (newest.isOn()) {
-            return CompletableFuture.completedFuture(newest.describe());
+            return CompletableFuture.completedFuture(newest.describe(key));
         }
         return regions.cache().locate(key).thenApply(route -> {
             if (reads.areClosedFor(route.region(), currentReadTs())) {

@@ -11,7 +11,7 @@ import org.flotilladb.region.runtime.FailPoints;
  * The lease ends when this difference has grown by more than the clock rate error and the margin allow. Wall time can
  * only shorten a lease.
  *
- * <p>{@link #holds} is thread-safe. Only the Store's event loop calls the other methods.
+ * <p>{@link #read} and {@link #holds} are thread-safe. Only the Store's event loop calls the other methods.
  */
 public final class LeaseClock {
     private static final long MS = 1_000_000L;
@@ -142,17 +142,26 @@ public final class LeaseClock {
         return Lease.NONE;
     }
 
+    /** The two clocks at one moment. */
+    public record Reading(long nowNs, long wallAheadNs) {}
+
+    /** Reads both clocks. */
+    public Reading read() {
+        long now = clock.nanoTime();
+        return new Reading(now, aheadNs(now));
+    }
+
     /** Whether the lease is still valid. Reads both clocks. */
     public boolean holds(Lease lease) {
-        if (lease.untilNs == Long.MAX_VALUE) {
-            return true;
-        }
-        long now = clock.nanoTime();
-        if (now >= lease.untilNs) {
-            return false;
-        }
-        long ahead = aheadNs(now);
-        return ahead - lease.wallAheadNs <= allowedNs(now - lease.notedNs) || failPoints.hit("suspension-unseen");
+        return lease.untilNs == Long.MAX_VALUE || holds(lease, read());
+    }
+
+    /** Whether the lease was valid when the clocks were read. */
+    public boolean holds(Lease lease, Reading at) {
+        return lease.untilNs == Long.MAX_VALUE
+                || (at.nowNs < lease.untilNs
+                        && (at.wallAheadNs - lease.wallAheadNs <= allowedNs(at.nowNs - lease.notedNs)
+                                || failPoints.hit("suspension-unseen")));
     }
 
     private long allowedNs(long elapsedNs) {

@@ -1,8 +1,5 @@
 package org.flotilladb.region.runtime;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.LongUnaryOperator;
-
 /**
  * A node in this process. Clients use it to read and to take timestamps on the caller's thread, without a request.
  * Thread-safe.
@@ -45,38 +42,22 @@ public interface LocalNode extends LocalReads {
     void countRemoteQuery(String counter);
 
     /**
-     * The newest rows of the Region that holds a key, or null if this node cannot serve them on this thread. This is
-     * the case without a replica, without leadership or a replica lease, and before the replica has applied its log. A
-     * replica without a lease requests one, so that later calls succeed.
+     * Opens the newest rows for one statement. They have an {@link NewestRows#obstacle} at once if the Region of the key
+     * cannot be read. A replica without a lease requests one, so that later calls succeed.
      *
-     * @param steady whether to take a storage snapshot immediately, for callers that read more than a few keys
+     * @param steady whether the statement may read many rows. It then takes a storage snapshot immediately, and first waits
+     *     for all entries in the log of its first Region, because it cannot wait later
+     * @param session null if the session never allows old rows
      */
-    default NewestRows newest(byte[] key, boolean steady) {
-        return null;
-    }
+    NewestRows newest(byte[] key, boolean steady, StaleReads session);
 
-    /**
-     * Rows of the Region that holds a key, as of one moment that may be in the past. Null if this node has no rows that
-     * are recent enough.
-     *
-     * @param maxAgeNs everything that was committed at least this long ago is visible
-     * @param floorNs returns for a Region id a moment on the monotonic clock: everything committed before it is
-     *     visible, too
-     */
-    default NewestRows stale(byte[] key, long maxAgeNs, LongUnaryOperator floorNs) {
-        return null;
+    /** As {@link #newest(byte[], boolean, StaleReads)}, without old rows. */
+    default NewestRows newest(byte[] key, boolean steady) {
+        return newest(key, steady, null);
     }
 
     /** Reads from the replicas of this node at timestamps that leaders on other nodes have closed. */
     default LocalReads closed(ClosedIndexes closed) {
         return null;
-    }
-
-    /**
-     * As {@link #newest} with {@code steady}, but waits until the replica has applied the log entries that existed at
-     * the call. Completes with null within a fraction of a second if the replica cannot serve the read.
-     */
-    default CompletableFuture<NewestRows> awaitNewest(byte[] key) {
-        return CompletableFuture.completedFuture(null);
     }
 }

@@ -2,10 +2,8 @@ package org.flotilladb.region.store;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.LongUnaryOperator;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KnownCluster;
@@ -30,12 +28,11 @@ import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler;
+import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.command.LocalReader;
-import org.flotilladb.region.store.command.NewestReader;
-import org.flotilladb.region.store.command.NewestRequests;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
@@ -53,6 +50,9 @@ import org.flotilladb.region.store.maintenance.RegionMaintenance;
 import org.flotilladb.region.store.maintenance.SafePointPropagator;
 import org.flotilladb.region.store.maintenance.SplitChecker;
 import org.flotilladb.region.store.maintenance.StaleLockResolver;
+import org.flotilladb.region.store.read.NewestReader;
+import org.flotilladb.region.store.read.NewestRequests;
+import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,12 +154,15 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         LocalReader.Failed unreadable = (peer, rangeVersion, e) ->
                 loop.submit(() -> health.unreadableToClient(peer.region().getId(), rangeVersion, e));
         reader = new LocalReader(data, counters, unreadable);
-        newest = new NewestReader(reader, data, counters, this::wantLease, unreadable, settings.ownAddress());
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         IncomingSnapshots incoming =
                 new IncomingSnapshots(settings.members(), data, background, transport, loop, settings.failPoints());
         regions = new ReplicaRegistry(resources, random, cluster, reader, outgoing, incoming, health, this::touch);
+        ReadStates states = regions.readStates();
+        newest = new NewestReader(resources, states, reader, scheduler, this::wantLease, readSample::record);
+        // The keys of other processes do not show what the application here reads.
+        NewestReader forOthers = new NewestReader(resources, states, reader, scheduler, this::wantLease, key -> {});
         SplitChecker.Work work = new SplitChecker.Work(data, background, loop::submit, this::unreadable);
         SafePointPropagator safePoints = new SafePointPropagator(
                 clock,
@@ -182,7 +185,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 clock,
                 regions,
                 reader,
-                new NewestRequests(newest),
+                new NewestRequests(forOthers),
                 peer -> touch(peer.group()),
                 placement,
                 cluster,
@@ -262,6 +265,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         placement.tick(now);
         regions.tick(now);
         watch.tick();
+        newest.tick();
         if (settings.role() == StoreRole.APPLICATION) {
             readSample.tick();
         }
@@ -327,35 +331,29 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     @Override
     public Read get(byte[] key, long readTs) {
         readSample.record(key);
+        newest.readAtTimestamp(key, false);
         return reader.get(key, readTs);
     }
 
     @Override
     public Page scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long readTs) {
         readSample.record(start);
+        newest.readAtTimestamp(reverse ? end : start, reverse);
         return reader.scan(start, end, reverse, limit, maxBytes, readTs);
     }
 
     @Override
-    public NewestRows newest(byte[] key, boolean steady) {
-        readSample.record(key);
-        return stop.isRunning() ? newest.open(key, steady) : null;
-    }
-
-    @Override
-    public CompletableFuture<NewestRows> awaitNewest(byte[] key) {
-        return stop.isRunning() ? newest.await(key) : CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public NewestRows stale(byte[] key, long maxAgeNs, LongUnaryOperator floorNs) {
-        readSample.record(key);
-        return stop.isRunning() ? newest.openStale(key, maxAgeNs, floorNs) : null;
+    public NewestRows newest(byte[] key, boolean steady, StaleReads session) {
+        NewestRows rows = newest.open(key, steady, session);
+        if (!stop.isRunning()) {
+            rows.close();
+        }
+        return rows;
     }
 
     @Override
     public LocalReads closed(ClosedIndexes closed) {
-        return newest.closed(closed);
+        return reader.closed(closed);
     }
 
     /** Requests a replica lease, because a local read found none. */

@@ -62,14 +62,16 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.command.CommandExecutor;
 import org.flotilladb.region.store.command.LocalReader;
-import org.flotilladb.region.store.command.NewestReader;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.mvcc.VersionPruner;
+import org.flotilladb.region.store.read.NewestReader;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
+import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.ServingState;
 import org.flotilladb.region.store.replica.StoreContext;
@@ -139,9 +141,10 @@ class RegionPeerTest {
         reader.add(peer);
         write(200);
         settle();
-        NewestReader newest =
-                new NewestReader(reader, data, new StoreCounters(), wanting -> {}, (of, version, e) -> {}, "");
-        try (NewestRows rows = newest.open(KEY, false)) {
+        StoreSettings settings = StoreSettings.of(1, List.of("s101"), SETTINGS, false);
+        StoreResources resources = new StoreResources(settings, clock, leases, context.logs, data, context.counters);
+        NewestReader newest = new NewestReader(resources, context.readStates, reader, null, wanting -> {}, key -> {});
+        try (NewestRows rows = newest.open(KEY, false, null)) {
             assertArrayEquals(VALUE, rows.get(KEY).value());
             // A notice of the removal deletes the rows without an applied entry.
             KvBatch batch = data.batch();
@@ -313,6 +316,7 @@ class RegionPeerTest {
 
         final LogStore logs = new MemoryLogStore();
         final StoreCounters counters = new StoreCounters();
+        final ReadStates readStates = new ReadStates();
         final VersionCache versions = new VersionCache(16);
         final WaitForGraph lockWaits = new WaitForGraph(waits -> {}, counters, FailPoints.OFF, 0);
         final ReplicaHealth health = new ReplicaHealth(
@@ -332,6 +336,11 @@ class RegionPeerTest {
         @Override
         public KvStore data() {
             return data;
+        }
+
+        @Override
+        public ReadStates readStates() {
+            return readStates;
         }
 
         @Override

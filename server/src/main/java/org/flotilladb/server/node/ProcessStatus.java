@@ -35,6 +35,7 @@ public final class ProcessStatus {
                 .setDroppedRangesRemoved(store.counters().droppedRangesRemoved())
                 .setNewestReadsAtLeaders(store.counters().newestReadsAtLeaders())
                 .setNewestReadsAtReplicas(store.counters().newestReadsAtReplicas())
+                .setNewestReadsOfSeveralRegions(store.counters().newestReadsOfSeveralRegions())
                 .setStaleReads(store.counters().staleReads())
                 .setClosedReads(store.counters().closedReads())
                 .setTimestampReads(store.counters().timestampReads())

@@ -44,7 +44,8 @@ class ReadReportTest {
             CONNECTIONS.add(each.join());
         }
         value(CONNECTIONS.get(0), "CREATE TABLE t (id INT PRIMARY KEY, n INT)");
-        value(CONNECTIONS.get(0), "INSERT INTO t VALUES (1, 10)");
+        value(CONNECTIONS.get(0), "INSERT INTO t VALUES (1, 10), (2, 20)");
+        value(CONNECTIONS.get(0), "CALL FLOTILLA_SPLIT('T', 2)");
     }
 
     @AfterAll
@@ -58,6 +59,17 @@ class ReadReportTest {
         for (int i = 0; i < 3; i++) {
             String replica = i == leader ? "by the leader " : "by the replica lease of ";
             await(CONNECTIONS.get(i), "the newest versions, " + replica + addresses.get(i));
+        }
+    }
+
+    @Test
+    void queryOverSeveralRegionsReadsNewestVersionsLocally() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            String counter = "SELECT STATUS_VALUE FROM FLOTILLA_STATUS() WHERE NAME = 'reads_newest_several_regions'"
+                    + " AND NODE = '" + addresses.get(i) + "'";
+            do {
+                assertEquals("30", value(CONNECTIONS.get(i), "SELECT SUM(n) FROM t"));
+            } while (value(CONNECTIONS.get(i), counter).equals("0"));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.flotilladb.sqltests.cluster;
 
+import org.flotilladb.testkit.history.HistoryStep;
+import java.util.stream.Collectors;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -61,6 +63,8 @@ class ClusterHistoryTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
+    private final ReadCounters reads = new ReadCounters();
+
     @ParameterizedTest
     @EnumSource(names = {"READ_COMMITTED", "SNAPSHOT", "SERIALIZABLE"})
     void listsShowNoForbiddenAnomalyUnderFaults(ConsistencyLevel level) throws Exception {
@@ -111,23 +115,64 @@ class ClusterHistoryTest {
                     ConsistencyLevel.READ_COMMITTED,
                     operations,
                     new Load(24, 3, Math.max(100, operations / FAULTS), 100));
-            checkLocalReads(cluster);
+            assertTrue(reads.sum("reads_newest_replica") > 0, "no statement was served by a replica lease");
         }
     }
 
-    private static void checkLocalReads(ClusterProcesses cluster) throws SQLException {
-        Map<String, Long> counts = new TreeMap<>();
-        try (Connection connection = cluster.connect(0);
-                var statement = connection.prepareStatement("SELECT NAME || ' ' || SUM(CAST(STATUS_VALUE AS BIGINT))"
-                        + " FROM FLOTILLA_STATUS() WHERE NAME LIKE 'reads_%' GROUP BY NAME");
-                ResultSet rows = statement.executeQuery()) {
-            while (rows.next()) {
-                String[] count = rows.getString(1).split(" ");
-                counts.put(count[0], Long.parseLong(count[1]));
+    /** Most operations are read-only transactions with one query over four or more Regions. */
+    @Test
+    void queriesOfApplicationsOverSeveralRegionsShowOneMomentUnderFaults() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.startApplications(folder, 3)) {
+            cluster.join();
+            AtomicInteger next = new AtomicInteger();
+            ClientHistory history = run(
+                    cluster,
+                    () -> cluster.connect(next.getAndIncrement() % 3),
+                    WorkloadKind.CAUSAL_READS,
+                    ConsistencyLevel.READ_COMMITTED,
+                    OPERATIONS,
+                    new Load(12, 0, Math.max(1000, OPERATIONS / FAULTS), 100));
+            long queries = history.operations().stream()
+                    .filter(each -> each.isOk() && each.steps().stream().anyMatch(HistoryStep::isAnsweredRead))
+                    .count();
+            long local = reads.sum("reads_newest_several_regions");
+            System.out.println(queries + " queries over several Regions, at least " + local + " of them local");
+            assertTrue(local >= queries / 10, "too few queries were local");
+            assertTrue(reads.sum("reads_newest_replica") >= local / 10, "too few queries used a replica lease");
+        }
+    }
+
+    /** The counters of reads, summed over all processes. A killed process counts as of the last update. */
+    private static final class ReadCounters {
+        private final Map<String, Map<String, Long>> byNameAndPid = new TreeMap<>();
+
+        void update(String url) throws SQLException {
+            try (Connection connection = DriverManager.getConnection(url);
+                    Statement sql = connection.createStatement();
+                    ResultSet rows = sql.executeQuery("SELECT * FROM FLOTILLA_STATUS()")) {
+                String pid = "";
+                while (rows.next()) {
+                    String name = rows.getString("NAME");
+                    if (name.equals("pid")) {
+                        pid = rows.getString("STATUS_VALUE");
+                    } else if (name.startsWith("reads_") || name.startsWith("remote_queries_")) {
+                        byNameAndPid.computeIfAbsent(name, any -> new TreeMap<>()).put(pid, rows.getLong("STATUS_VALUE"));
+                    }
+                }
             }
         }
-        System.out.println("reads since the last restarts: " + counts);
-        assertTrue(counts.get("reads_newest_replica") > 0, "no statement was served by a replica lease");
+
+        long sum(String name) {
+            return byNameAndPid.get(name).values().stream().mapToLong(Long::longValue).sum();
+        }
+
+        @Override
+        public String toString() {
+            return byNameAndPid.keySet().stream()
+                    .filter(name -> sum(name) > 0)
+                    .map(name -> name + " " + sum(name))
+                    .collect(Collectors.joining(", "));
+        }
     }
 
     private ClientHistory run(WorkloadKind workload, ConsistencyLevel level, int operations) throws Exception {
@@ -163,16 +208,18 @@ class ClusterHistoryTest {
             long limitNs = startNs + MINUTES * 60_000_000_000L;
             while ((run.okCount() < operations || !faults.eachHasBeen()) && System.nanoTime() < limitNs) {
                 more(run, load.between);
+                reads.update(url);
                 faults.next(() -> moreThanALease(run, load.during));
             }
             System.out.println(
                     run.okCount() + " operations in " + (System.nanoTime() - startNs) / 1_000_000_000L + " s");
             history = run.finish();
+            reads.update(url);
         } catch (Exception | AssertionError e) {
             System.out.println("seed " + SEED + ", faults " + faults.counts + cluster.logs());
             throw e;
         }
-        System.out.println("seed " + SEED + ", faults " + faults.counts);
+        System.out.println("seed " + SEED + ", faults " + faults.counts + ", " + reads);
         HistoryVerdict verdict = HistoryCheckers.check(history);
         new HistoryReport(history, verdict).print(System.out);
         assertEquals(List.of(), verdict.forbidden(level), "the history is in " + file);

@@ -32,6 +32,8 @@ public enum AnomalyKind {
     LONG_FORK("long-fork", "two reads see two independent writes in different orders"),
     WRITE_SKEW("write-skew", "two transactions each changed a value that the other one had read"),
     NON_MONOTONIC_READ("non-monotonic-read", "a read misses a value that an earlier read returned"),
+    FRACTURED_READ(
+            "fractured-read", "a query returns a write, but not a write that was committed with it or before it"),
     FUTURE_READ("future-read", "a read returns a write that began after the read had ended"),
     DUPLICATE_KEY("duplicate-key", "a unique key exists twice"),
     ORPHAN("orphan", "a row refers to a parent that does not exist");

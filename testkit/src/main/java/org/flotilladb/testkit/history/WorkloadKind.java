@@ -25,6 +25,11 @@ public enum WorkloadKind {
     SETS("inserts and reads of whole sets; acknowledged elements must remain"),
     /** Increments and reads of counters. */
     MONOTONIC_READS("counters that only grow; no read may return less than an earlier one"),
+    /**
+     * Counters in groups. A transaction increments the first counter, or all, or one that it has found to be below its
+     * predecessor. One query reads a whole group.
+     */
+    CAUSAL_READS("counters follow one another; no query may return a counter above its predecessor"),
     /** Several clients insert the same value into a unique column at the same time. */
     UNIQUE_KEYS("several clients insert the same unique value; only one may succeed"),
     /** Children are inserted while their parents are deleted. */

@@ -60,6 +60,7 @@ final class SimServer {
     private long rangesCounted;
     private long leaderReadsCounted;
     private long replicaReadsCounted;
+    private long severalRegionsCounted;
     private long closedReadsCounted;
 
     SimServer(
@@ -194,6 +195,7 @@ final class SimServer {
         rangesCounted = 0;
         leaderReadsCounted = 0;
         replicaReadsCounted = 0;
+        severalRegionsCounted = 0;
         closedReadsCounted = 0;
         world.network().register(address, node, opened);
         SimNode mine = node;
@@ -258,8 +260,8 @@ final class SimServer {
             return;
         }
         try (NewestRows rows = store.newest(WorkloadKeys.bytes(key), false)) {
-            Read read = rows == null ? Read.NOT_SERVED : rows.get(WorkloadKeys.bytes(key));
-            if (read != Read.NOT_SERVED && read.locked() == null) {
+            Read read = rows.get(WorkloadKeys.bytes(key));
+            if (read != Read.NOT_SERVED) {
                 receiver.accept(read.value() != null);
             }
         } catch (StorageException e) {
@@ -292,6 +294,9 @@ final class SimServer {
         long atReplicas = store == null ? 0 : store.counters().newestReadsAtReplicas();
         world.faults().add("newest versions read under a replica lease", atReplicas - replicaReadsCounted);
         replicaReadsCounted = atReplicas;
+        long ofSeveral = store == null ? 0 : store.counters().newestReadsOfSeveralRegions();
+        world.faults().add("newest versions read in several Regions", ofSeveral - severalRegionsCounted);
+        severalRegionsCounted = ofSeveral;
         long closed = store == null ? 0 : store.counters().closedReads();
         world.faults().add("closed timestamp read at a replica", closed - closedReadsCounted);
         closedReadsCounted = closed;

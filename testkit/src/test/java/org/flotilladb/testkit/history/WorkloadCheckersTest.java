@@ -316,6 +316,16 @@ class WorkloadCheckersTest {
                 counters().failed(0, 0, 1, increment(1)).ok(1, 2, 3, read(1, 1)).found());
     }
 
+    @Test
+    void causalReadsCheckerReportsCounterAboveItsPredecessor() {
+        HistoryBuilder history = new HistoryBuilder(WorkloadKind.CAUSAL_READS)
+                .ok(0, 0, 9, increment(0), increment(1))
+                .ok(1, 1, 5, read(0, 1), read(1, 0))
+                .ok(2, 1, 5, read(0, 0), read(1, 1))
+                .ok(1, 10, 11, read(0, 1), read(1, 1));
+        assertEquals(List.of("fractured-read #2"), history.found());
+    }
+
     // ---- unique keys
 
     private static HistoryBuilder unique() {

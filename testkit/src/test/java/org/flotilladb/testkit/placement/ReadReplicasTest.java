@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementSettings;
+import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.store.common.StoreRole;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,10 +34,11 @@ class ReadReplicasTest {
             for (RoleCluster.Node node : cluster.nodes) {
                 cluster.await("a local read at " + node.address, () -> {
                     try (NewestRows rows = node.store.newest(key, false)) {
-                        if (rows != null) {
-                            assertArrayEquals(key, rows.get(key).value());
+                        Read read = rows.get(key);
+                        if (read != Read.NOT_SERVED) {
+                            assertArrayEquals(key, read.value());
                         }
-                        return rows != null;
+                        return read != Read.NOT_SERVED;
                     }
                 });
             }

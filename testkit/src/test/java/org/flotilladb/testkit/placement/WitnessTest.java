@@ -2,7 +2,7 @@ package org.flotilladb.testkit.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,9 +14,12 @@ import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.CheckVerdict;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.region.client.ConsistencyCheckClient;
+import org.flotilladb.region.runtime.NewestRows;
+import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreRole;
+import org.flotilladb.testkit.simulation.FixedStaleness;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -123,8 +126,10 @@ class WitnessTest {
     void witnessServesNoReadsAndReceivesNoLeader() {
         start(4);
         for (int i = 0; i < 30; i++) {
-            assertNull(witness.store.newest(RoleCluster.key(1), false));
-            assertNull(witness.store.stale(RoleCluster.key(1), 60_000_000_000L, region -> Long.MIN_VALUE));
+            StaleReads oldRows = new FixedStaleness(60_000_000_000L, Long.MIN_VALUE);
+            try (NewestRows rows = witness.store.newest(RoleCluster.key(1), false, oldRows)) {
+                assertNotNull(rows.obstacle());
+            }
             cluster.run(100);
         }
         Exception rejected = assertThrows(

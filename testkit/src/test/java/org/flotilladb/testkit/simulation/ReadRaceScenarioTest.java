@@ -1,28 +1,22 @@
 package org.flotilladb.testkit.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.flotilladb.proto.ChangePeersRequest;
-import org.flotilladb.proto.Context;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
-import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.TransferLeaderRequest;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,101 +27,41 @@ import org.junit.jupiter.params.provider.ValueSource;
  * show that the scenario depends on the rule.
  */
 class ReadRaceScenarioTest extends ReadScenario {
-    private static final String RANGE_UNCHECKED = "range-unchecked-after-read";
-
     private void formWith(boolean ruleHolds, String bug) {
         form(ruleHolds ? new String[0] : new String[] {bug});
         awaitLeases();
-    }
-
-    private void await(String what, BooleanSupplier condition) {
-        assertTrue(
-                world.runUntil(world.time().nowNs() + LIMIT_MS * MS, condition),
-                () -> "no progress within " + LIMIT_MS + " ms, expected that " + what);
     }
 
     private SimServer leader() {
         return world.servers().stream().filter(this::leads).findFirst().orElseThrow();
     }
 
-    /** The Region that holds the row, as the newest records describe it. */
-    private Region region() {
-        Region found = null;
-        for (Region region : world.invariants().records().newest()) {
-            byte[] start = region.getStart().toByteArray();
-            if (Arrays.compareUnsigned(start, KEY) <= 0) {
-                found = region;
-            }
-        }
-        return found;
-    }
-
-    private static PeerView peer(SimServer server, Region region) {
-        return server.peers().stream()
-                .filter(peer -> peer.groupId() == region.getId())
-                .findFirst()
-                .orElse(null);
-    }
-
-    private SimServer leaderOf(Region region) {
-        return world.servers().stream()
-                .filter(server ->
-                        peer(server, region) != null && peer(server, region).serves())
-                .findFirst()
-                .orElse(null);
-    }
-
-    /** Sends a command to the leader of the row's Region until it is accepted. */
-    private void command(RegionRequest.Builder request) {
-        await("the Region is led", () -> leaderOf(region()) != null);
-        RegionResponse response = ask(leaderOf(region()), request);
-        for (int i = 0; i < 100 && response.hasError(); i++) {
-            pass(100);
-            response = ask(leaderOf(region()), request);
-        }
-        assertFalse(response.hasError(), response::toString);
-    }
-
-    private RegionResponse ask(SimServer server, RegionRequest.Builder request) {
-        Region region = region();
-        request.setContext(Context.newBuilder()
-                .setRegionId(region.getId())
-                .setEpoch(region.getEpoch())
-                .setPeerId(peer(server, region).peerId()));
-        RegionResponse[] response = new RegionResponse[1];
-        server.node().run(() -> server.store().region(request.build(), received -> response[0] = received));
-        await("the command is answered", () -> response[0] != null);
-        return response[0];
-    }
-
     /** The row gets a Region of its own, which leaves that node. */
     private void takeRowAwayFrom(SimServer server) {
         world.await("the Region is split", LIMIT_MS, client.split(KEY));
-        await("the new Region is led", () -> leaderOf(region()) != null);
-        Region region = region();
+        await("the new Region is led", () -> leaderOf(region(KEY)) != null);
+        Region region = region(KEY);
         Peer here = member(region, server);
         if (leaderOf(region) == server) {
             Peer other = region.getPeersList().stream()
                     .filter(peer -> peer.getId() != here.getId())
                     .findFirst()
                     .orElseThrow();
-            command(RegionRequest.newBuilder()
-                    .setTransferLeader(TransferLeaderRequest.newBuilder().setPeerId(other.getId())));
+            command(
+                    KEY,
+                    RegionRequest.newBuilder()
+                            .setTransferLeader(
+                                    TransferLeaderRequest.newBuilder().setPeerId(other.getId())));
             await("another node leads", () -> leaderOf(region) != null && leaderOf(region) != server);
         }
-        command(RegionRequest.newBuilder()
-                .setChangePeers(ChangePeersRequest.newBuilder()
-                        .addChanges(PeerChange.newBuilder()
-                                .setKind(PeerChangeKind.REMOVE)
-                                .setPeer(here))));
+        command(
+                KEY,
+                RegionRequest.newBuilder()
+                        .setChangePeers(ChangePeersRequest.newBuilder()
+                                .addChanges(PeerChange.newBuilder()
+                                        .setKind(PeerChangeKind.REMOVE)
+                                        .setPeer(here))));
         await("its rows are gone", () -> peer(server, region) == null && isGone(server));
-    }
-
-    private static Peer member(Region region, SimServer server) {
-        return region.getPeersList().stream()
-                .filter(peer -> peer.getStoreId() == server.storeId())
-                .findFirst()
-                .orElseThrow();
     }
 
     private static boolean isGone(SimServer server) {
@@ -139,7 +73,7 @@ class ReadRaceScenarioTest extends ReadScenario {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLeaderReturnsNothingFromRowsThatLeftItsRegionWhileItRead(boolean ruleHolds) {
-        formWith(ruleHolds, RANGE_UNCHECKED);
+        formWith(ruleHolds, "range-unchecked-after-read");
         SimServer server = leader();
         long timestamp = timestamp();
         server.data().beforeNextSnapshot(() -> takeRowAwayFrom(server));
@@ -150,11 +84,11 @@ class ReadRaceScenarioTest extends ReadScenario {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLeaseHolderReturnsNothingFromRowsThatLeftItsRegionWhileItRead(boolean ruleHolds) {
-        formWith(ruleHolds, RANGE_UNCHECKED);
+        formWith(ruleHolds, "newest-rows-of-two-moments");
         SimServer server = followers().get(0);
-        server.data().beforeNextSnapshot(() -> takeRowAwayFrom(server));
-        try (NewestRows rows = server.store().newest(KEY, true)) {
-            assertEquals(ruleHolds, rows == null);
+        try (NewestRows rows = server.store().newest(KEY, false)) {
+            takeRowAwayFrom(server);
+            assertSame(ruleHolds ? Read.NOT_SERVED : Read.ABSENT, rows.get(KEY));
         }
     }
 
@@ -173,9 +107,9 @@ class ReadRaceScenarioTest extends ReadScenario {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLeaderReturnsNoOlderRowsThanThoseThatItLetsOthersReturn(boolean ruleHolds) {
-        formWith(ruleHolds, "leader-read-not-awaited");
+        formWith(ruleHolds, "unapplied-entries-unseen");
         SimServer server = leader();
-        long groupId = region().getId();
+        long groupId = region(KEY).getId();
         List<String> old = new ArrayList<>();
         int[] writing = {0};
         long[] index = {Long.MAX_VALUE};
@@ -215,27 +149,19 @@ class ReadRaceScenarioTest extends ReadScenario {
         server.crash();
         server.start(
                 name -> name.equals("applying-held") ? held[0] : !ruleHolds && name.equals("lease-renewed-in-split"));
-        Region old = region();
+        Region old = region(KEY);
         await("the node is back", () -> server.up() && server.hasStore() && peer(server, old) != null);
-        lead(server, old);
+        lead(server, KEY);
         write(1);
 
         held[0] = true;
         client.split(KEY);
-        await("the others lead a new Region", () -> region().getId() != old.getId() && leaderOf(region()) != null);
+        await(
+                "the others lead a new Region",
+                () -> region(KEY).getId() != old.getId() && leaderOf(region(KEY)) != null);
         world.clients().forEach(each -> world.network().cut(each.name(), server.address()));
         write(2);
         Read read = server.store().get(KEY, timestamp());
         assertEquals(ruleHolds, read == Read.NOT_SERVED, () -> "read: " + WorkloadKeys.text(read.value()));
-    }
-
-    private void lead(SimServer server, Region region) {
-        for (int i = 0; i < 10 && leaderOf(region) != server; i++) {
-            command(RegionRequest.newBuilder()
-                    .setTransferLeader(TransferLeaderRequest.newBuilder()
-                            .setPeerId(member(region, server).getId())));
-            world.runUntil(world.time().nowNs() + 3000 * MS, () -> leaderOf(region) == server);
-        }
-        assertEquals(server, leaderOf(region));
     }
 }

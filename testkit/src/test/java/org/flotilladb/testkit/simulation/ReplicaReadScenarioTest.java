@@ -1,21 +1,17 @@
 package org.flotilladb.testkit.simulation;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.flotilladb.proto.Envelope;
-import org.flotilladb.raft.MessageType;
-import org.flotilladb.region.client.Transaction;
-import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
+import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,12 +35,8 @@ class ReplicaReadScenarioTest extends ReadScenario {
         for (int i = 1; i <= 50; i++) {
             write(i);
             for (SimServer server : world.servers()) {
-                CompletableFuture<NewestRows> opened = server.store().awaitNewest(KEY);
-                world.await("the replica has applied its log", LIMIT_MS, opened);
-                try (NewestRows rows = opened.join()) {
-                    assertNotNull(rows, "node " + server.id() + " has lost its lease");
-                    assertEquals(
-                            String.valueOf(i), WorkloadKeys.text(rows.get(KEY).value()));
+                try (NewestRows rows = server.store().newest(KEY, false)) {
+                    assertEquals(String.valueOf(i), awaitRead(rows, KEY), "node " + server.id());
                 }
             }
         }
@@ -72,11 +64,13 @@ class ReplicaReadScenarioTest extends ReadScenario {
         for (SimServer server : world.servers()) {
             try (NewestRows few = server.store().newest(KEY, false);
                     NewestRows steady = server.store().newest(KEY, true)) {
-                String before = WorkloadKeys.text(steady.get(KEY).value());
+                String before = text(steady.get(KEY));
+                assertEquals(before, text(few.get(KEY)));
                 write(Integer.parseInt(before) + 1);
                 pass(100);
                 assertEquals(before, WorkloadKeys.text(steady.get(KEY).value()));
-                assertEquals(Read.NOT_SERVED, few.get(KEY));
+                assertSame(Read.NOT_SERVED, few.get(KEY));
+                assertEquals(ReadObstacle.ROW_CHANGED, few.obstacle());
             }
         }
     }
@@ -87,26 +81,10 @@ class ReplicaReadScenarioTest extends ReadScenario {
         awaitLeases();
         SimServer server = world.servers().get(0);
         try (NewestRows few = server.store().newest(KEY, false)) {
+            assertEquals("0", text(few.get(KEY)));
             write(1);
             pass(100);
             assertEquals("1", WorkloadKeys.text(few.get(KEY).value()), "the check above does not depend on the rule");
-        }
-    }
-
-    @Test
-    void reverseScanStopsAtRegionStart() {
-        form();
-        byte[] before = WorkloadKeys.bytes("a");
-        byte[] after = WorkloadKeys.bytes(WorkloadKeys.junk(0) + "z");
-        world.await("it is split", LIMIT_MS, client.split(KEY));
-        awaitLeases();
-        for (SimServer server : world.servers()) {
-            try (NewestRows rows = server.store().newest(KEY, true)) {
-                Page page = rows.scan(before, after, true, 10, 1000);
-                assertEquals(1, page.rows().size());
-                assertArrayEquals(KEY, page.resumeKey());
-                assertEquals(Page.NOT_SERVED, rows.scan(before, page.resumeKey(), true, 10, 1000));
-            }
         }
     }
 
@@ -136,8 +114,8 @@ class ReplicaReadScenarioTest extends ReadScenario {
     }
 
     private static String stale(SimServer server, long maxAgeMs, long floorNs) {
-        try (NewestRows rows = server.store().stale(KEY, maxAgeMs * MS, region -> floorNs)) {
-            return rows == null ? null : WorkloadKeys.text(rows.get(KEY).value());
+        try (NewestRows rows = server.store().newest(KEY, false, new FixedStaleness(maxAgeMs * MS, floorNs))) {
+            return text(rows.get(KEY));
         }
     }
 
@@ -174,7 +152,7 @@ class ReplicaReadScenarioTest extends ReadScenario {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void newLeaseDoesNotServeOlderStorageSnapshot(boolean checked) {
-        form(checked ? new String[0] : new String[] {"replica-lease-begins-early"});
+        form(checked ? new String[0] : new String[] {"states-after-snapshot"});
         awaitLeases();
         SimServer holder = cutOffLeaseHolder();
         holder.node().pause(20_000 * MS);
@@ -184,41 +162,24 @@ class ReplicaReadScenarioTest extends ReadScenario {
             assertTrue(world.runUntil(world.time().nowNs() + LIMIT_MS * MS, () -> "1".equals(read(holder))));
         });
         try (NewestRows rows = holder.store().newest(KEY, true)) {
-            if (checked) {
-                assertNull(rows);
-            } else {
-                assertEquals(
-                        "0", WorkloadKeys.text(rows.get(KEY).value()), "the check above does not depend on the rule");
-            }
+            assertEquals(checked ? "1" : "0", text(rows.get(KEY)));
         }
     }
 
-    private static boolean acknowledges(Envelope message) {
-        return message.getRaft().getMessagesList().stream()
-                .anyMatch(each -> each.getMessage().getType() == MessageType.APP_RESP.code()
-                        && !each.getMessage().getReject());
-    }
-
     @Test
-    void newestReadBlockedByLockIsRepeatedAtTimestamp() {
+    void sessionThatAllowsOldRowsReadsThemWhenAnEntryIsNotAppliedInTime() {
         form();
-        SimClient embedded = world.clients().stream()
-                .filter(each -> each.host() != null)
-                .findFirst()
-                .orElseThrow();
         awaitLeases();
-        Transaction reader = embedded.client().begin(true);
-        CompletableFuture<Boolean> served = reader.newest().begin(KEY);
-        world.await("the replica serves", LIMIT_MS, served);
-        assertTrue(served.join());
-        byte[] elsewhere = WorkloadKeys.bytes(WorkloadKeys.junk(WorkloadKeys.BRANCHES - 1));
-        CompletableFuture<byte[]> refused = reader.get(elsewhere);
-        Throwable failure = refused.handle((value, thrown) -> thrown).join();
-        ClientException why = (ClientException) (failure.getCause() == null ? failure : failure.getCause());
-        assertEquals(ClientException.Kind.READ_AGAIN, why.kind());
-        reader.beginStatement();
-        CompletableFuture<byte[]> again = reader.get(elsewhere);
-        world.await("it is read at a timestamp", LIMIT_MS, again);
-        reader.rollback();
+        SimServer holder = followers().get(0);
+        world.network().listen((from, message) -> {
+            if (from.equals(holder.address()) && acknowledges(message)) {
+                world.servers().forEach(other -> world.network().cut(other.address(), holder.address()));
+            }
+        });
+        begin(1);
+        await("the entry is in the log", () -> read(holder) == null);
+        try (NewestRows rows = holder.store().newest(KEY, false, new FixedStaleness(10_000 * MS, Long.MIN_VALUE))) {
+            assertEquals("0", awaitRead(rows, KEY));
+        }
     }
 }

@@ -70,6 +70,7 @@ class SimulationTest {
             "message to a suspended machine lost",
             "newest versions read at a leader",
             "newest versions read under a replica lease",
+            "newest versions read in several Regions",
             "node crashed",
             "old membership change repeated",
             "pause",

@@ -14,6 +14,7 @@ final class HistoryWorkloads {
             case WRITE_SKEW -> new WriteSkewWorkload();
             case SETS -> new SetWorkload();
             case MONOTONIC_READS -> new MonotonicReadsWorkload();
+            case CAUSAL_READS -> new CausalReadsWorkload();
             case UNIQUE_KEYS -> new UniqueKeyWorkload();
             case FOREIGN_KEYS -> new ForeignKeyWorkload();
         };

@@ -1,6 +1,7 @@
 package org.flotilladb.region.client.common;
 
 import java.util.concurrent.CompletionException;
+import org.flotilladb.region.runtime.ReadObstacle;
 
 /** The failure of a client operation. It has no stack trace, because it often crosses threads. */
 public final class ClientException extends RuntimeException {
@@ -12,9 +13,7 @@ public final class ClientException extends RuntimeException {
         CONFLICT,
         /** The transaction reads versions that garbage collection has removed. Nothing was committed: run it again. */
         TOO_OLD,
-        /**
-         * The newest versions of one Region at one moment are not sufficient for the statement: run it at a timestamp.
-         */
+        /** A read of the newest versions is not served: wait for the obstacle, or run the statement at a timestamp. */
         READ_AGAIN,
         /** A schema fence was raised after the statement was planned. Nothing was locked or written. */
         STALE_SCHEMA,
@@ -37,10 +36,21 @@ public final class ClientException extends RuntimeException {
     }
 
     private final Kind kind;
+    private final ReadObstacle obstacle;
 
     public ClientException(Kind kind, String message) {
+        this(kind, message, null);
+    }
+
+    /** A failure of the kind READ_AGAIN. */
+    public ClientException(ReadObstacle obstacle) {
+        this(Kind.READ_AGAIN, "the newest versions are not served (" + obstacle + "): read at a timestamp", obstacle);
+    }
+
+    private ClientException(Kind kind, String message, ReadObstacle obstacle) {
         super(message, null, false, false);
         this.kind = kind;
+        this.obstacle = obstacle;
     }
 
     /** Returns the cause without the wrappers of a future. Any other exception becomes INTERNAL. */
@@ -56,5 +66,10 @@ public final class ClientException extends RuntimeException {
 
     public Kind kind() {
         return kind;
+    }
+
+    /** Null for other kinds than READ_AGAIN. */
+    public ReadObstacle obstacle() {
+        return obstacle;
     }
 }

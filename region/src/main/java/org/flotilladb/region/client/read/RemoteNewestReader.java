@@ -21,6 +21,7 @@ import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.ReplicaLatencies;
 import org.flotilladb.region.runtime.LocalReads.Page;
+import org.flotilladb.region.runtime.ReadObstacle;
 
 /**
  * Reads the newest versions of one Region for one statement, with a single request to the nearest replica and without a
@@ -39,10 +40,8 @@ public final class RemoteNewestReader {
         this.besideKey = ProtoBytes.wrap(besideKey);
     }
 
-    public static ClientException readAgain() {
-        return new ClientException(
-                ClientException.Kind.READ_AGAIN,
-                "the newest versions of one moment are not sufficient: read at a timestamp");
+    private static ClientException readAgain() {
+        return new ClientException(ReadObstacle.NO_NODE);
     }
 
     /** The newest value of the additional key, or null; set by the response. */

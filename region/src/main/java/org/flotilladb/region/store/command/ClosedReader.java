@@ -21,15 +21,12 @@ final class ClosedReader implements LocalReads {
     private final LocalReader peers;
     private final KvStore data;
     private final StoreCounters counters;
-    private final LocalReader.Failed failed;
     private final ClosedIndexes closed;
 
-    ClosedReader(
-            LocalReader peers, KvStore data, StoreCounters counters, LocalReader.Failed failed, ClosedIndexes closed) {
+    ClosedReader(LocalReader peers, KvStore data, StoreCounters counters, ClosedIndexes closed) {
         this.peers = peers;
         this.data = data;
         this.counters = counters;
-        this.failed = failed;
         this.closed = closed;
     }
 
@@ -85,7 +82,7 @@ final class ClosedReader implements LocalReads {
         try (KvSnapshot snapshot = data.snapshot()) {
             result = work.read(snapshot);
         } catch (StorageException e) {
-            LocalReader.report(failed, peer, before.rangeVersion(), e);
+            peers.report(peer, before.rangeVersion(), e);
             return notServed;
         }
         if (!before.equals(peer.reads.rows()) || !peer.safePoint.allowsRead(readTs)) {

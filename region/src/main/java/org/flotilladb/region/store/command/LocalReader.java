@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.region.runtime.ClosedIndexes;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads;
@@ -59,6 +60,11 @@ public final class LocalReader implements LocalReads {
         add(peer);
     }
 
+    /** See {@link org.flotilladb.region.runtime.LocalNode#closed}. */
+    public LocalReads closed(ClosedIndexes closed) {
+        return new ClosedReader(this, data, counters, closed);
+    }
+
     /** The number of Regions on this Store, and the number that it leads. The result may be slightly outdated. */
     public long[] regionsAndLeaders() {
         long leaders = 0;
@@ -71,7 +77,7 @@ public final class LocalReader implements LocalReads {
     }
 
     /** The peer whose Region contains the key, or null. Any thread. */
-    RegionPeer find(byte[] key) {
+    public RegionPeer find(byte[] key) {
         Map.Entry<byte[], RegionPeer> entry = byStart.floorEntry(key);
         return entry != null && entry.getValue().contains(key) ? entry.getValue() : null;
     }
@@ -99,7 +105,7 @@ public final class LocalReader implements LocalReads {
                 read = readSnapshot(key, readTs);
             }
         } catch (StorageException e) {
-            report(failed, peer, before.rangeVersion(), e);
+            report(peer, before.rangeVersion(), e);
             return Read.NOT_SERVED;
         }
         if (!stillServes(peer, before, readTs)) {
@@ -166,7 +172,7 @@ public final class LocalReader implements LocalReads {
         try (KvSnapshot snapshot = data.snapshot()) {
             page = MvccReader.scan(snapshot, from, to, reverse, limit, maxBytes, readTs, new long[0], false);
         } catch (StorageException e) {
-            report(failed, peer, before.rangeVersion(), e);
+            report(peer, before.rangeVersion(), e);
             return Page.NOT_SERVED;
         }
         if (!stillServes(peer, before, readTs)) {
@@ -220,7 +226,7 @@ public final class LocalReader implements LocalReads {
     }
 
     /** Reports that rows of a peer cannot be read. Throws the exception again if no other replica can have them. */
-    static void report(Failed failed, RegionPeer peer, long rangeVersion, StorageException e) {
+    public void report(RegionPeer peer, long rangeVersion, StorageException e) {
         failed.read(peer, rangeVersion, e);
         if (e.kind() != StorageException.Kind.DAMAGED_ROWS || QuorumCheck.isOnlyVoter(peer.region(), peer.peerId())) {
             throw e;
@@ -228,7 +234,7 @@ public final class LocalReader implements LocalReads {
     }
 
     /** The peer whose Region contains the last keys before this end, or null. Any thread. */
-    RegionPeer findBefore(byte[] end) {
+    public RegionPeer findBefore(byte[] end) {
         Map.Entry<byte[], RegionPeer> entry =
                 end == null || end.length == 0 ? byStart.lastEntry() : byStart.lowerEntry(end);
         if (entry == null) {

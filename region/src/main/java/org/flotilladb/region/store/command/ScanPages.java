@@ -9,14 +9,14 @@ import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads.Page;
 
 /** Limits the size of scan results, and converts them to responses. */
-final class ScanPages {
+public final class ScanPages {
     static final int MAX_BYTES = 4 << 20;
     private static final int MAX_ROWS = 4096;
     private static final int MAX_ROWS_FOR_PROGRAM = 512;
 
     private ScanPages() {}
 
-    static int maxRows(ScanRequest request) {
+    public static int maxRows(ScanRequest request) {
         return atMost(request.getLimit(), MAX_ROWS);
     }
 
@@ -25,7 +25,7 @@ final class ScanPages {
         return atMost(request.getScan().getLimit(), request.hasRowProgram() ? MAX_ROWS_FOR_PROGRAM : MAX_ROWS);
     }
 
-    static int maxBytes(ScanRequest request) {
+    public static int maxBytes(ScanRequest request) {
         return atMost(request.getMaxBytes(), MAX_BYTES);
     }
 
@@ -34,7 +34,7 @@ final class ScanPages {
         return requested <= 0 ? max : Math.min(requested, max);
     }
 
-    static ScanResponse response(Page page) {
+    public static ScanResponse response(Page page) {
         ScanResponse.Builder response = ScanResponse.newBuilder();
         for (Pair row : page.rows()) {
             response.addRows(KeyValue.newBuilder()

@@ -69,8 +69,19 @@ public final class StoreCounters {
     private final LongAdder leaderReads = new LongAdder();
     private final LongAdder replicaReads = new LongAdder();
 
-    public void newestRead(boolean atLeader) {
+    private final LongAdder severalRegionsReads = new LongAdder();
+
+    /** @param atLeader whether this Store leads the first Region that the statement has read */
+    public void newestRead(boolean atLeader, boolean ofSeveralRegions) {
         (atLeader ? leaderReads : replicaReads).increment();
+        if (ofSeveralRegions) {
+            severalRegionsReads.increment();
+        }
+    }
+
+    /** Statements that read the newest versions of several Regions without a timestamp. */
+    public long newestReadsOfSeveralRegions() {
+        return severalRegionsReads.sum();
     }
 
     private final LongAdder staleReads = new LongAdder();

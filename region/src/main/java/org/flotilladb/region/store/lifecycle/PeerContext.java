@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
+import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
 import org.flotilladb.region.store.txn.PendingCommand;
@@ -39,6 +40,7 @@ final class PeerContext implements StoreContext {
     private final RandomSource random;
     private final LogMemory logMemory;
     private final VersionCache versions;
+    private final ReadStates readStates = new ReadStates();
     private final WaitForGraph lockWaits;
     private final VersionPruner pruner;
 
@@ -77,6 +79,11 @@ final class PeerContext implements StoreContext {
     @Override
     public VersionCache versions() {
         return versions;
+    }
+
+    @Override
+    public ReadStates readStates() {
+        return readStates;
     }
 
     @Override

@@ -31,6 +31,7 @@ import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.consistency.StoreReplicas;
 import org.flotilladb.region.store.hibernate.ActivePeers;
 import org.flotilladb.region.store.hibernate.HibernationManager;
+import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
 
@@ -309,6 +310,11 @@ public final class ReplicaRegistry implements StoreReplicas {
             resources.data().sync();
             resources.logs().write(batch, false);
         }
+    }
+
+    /** The states that the peers publish for reads of the newest versions. Any thread. */
+    public ReadStates readStates() {
+        return context.readStates();
     }
 
     RegionPeer add(Region region, long peerId, boolean afterSplit) {

@@ -191,8 +191,8 @@ final class EntryApplier implements StateMachine {
         return response;
     }
 
-    /** Whether the cache of newest versions stays correct: {@link #write} updates it row by row. */
-    private static boolean changesOnlyRows(RegionEntry entry) {
+    /** Whether an entry changes no rows but those that it lists, and not the range. The cache of newest versions stays correct. */
+    static boolean changesOnlyRows(RegionEntry entry) {
         return entry.getWritesCount() > 0
                 || entry.getCompactIndex() > 0
                 || entry.getComputeChecksum()
@@ -207,7 +207,7 @@ final class EntryApplier implements StateMachine {
         write(writes, batch);
         store.data().write(batch);
         peer.servingState.applied();
-        peer.reads.visible(peer.group().applied());
+        peer.reads.rowsVisible();
     }
 
     private void write(List<KeyWrite> writes, KvBatch batch) {
@@ -328,9 +328,6 @@ final class EntryApplier implements StateMachine {
     @Override
     public void applied() {
         peer.servingState.applied();
-        // In this order: an entry that ends the reads of this peer, such as the preparation of a merge, must not resume
-        // the reads that wait for it.
-        peer.reads.publish();
         peer.reads.visible(peer.group().applied());
         if (checkIndex > 0) {
             view();

@@ -227,7 +227,6 @@ public final class RegionPeer implements RegionLeader {
         if (removed || quarantined) {
             return;
         }
-        reads.publish();
         reads.visible(group.applied());
         store.counters().waitedForLeaseHolders(group.node().takeLeaseHolderWaitNs());
         servingState.leadershipChanged();

@@ -2,49 +2,31 @@ package org.flotilladb.region.store.replica;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.flotilladb.proto.Region;
-import org.flotilladb.raft.Role;
+import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.LeaseClock.Lease;
-import org.flotilladb.region.store.command.NewestReader;
+import org.flotilladb.region.store.replica.ReadState.Heard;
+import org.flotilladb.region.store.replica.ReadState.Span;
 
 /**
  * Publishes the state that reads of the newest versions depend on. The replica serves them as the leader, or under a
  * replica lease. Requests replica leases while reads arrive.
  *
- * <p>The loop publishes the state before it sends any message that reveals more. Readers on other threads compare the
- * state before and after they read the rows; see {@link NewestReader}.
+ * <p>The loop publishes the state before it sends any message that reveals more. Readers on other threads find it in
+ * {@link ReadStates}.
  */
 public final class ReplicaReads {
     private static final int MAX_WAITING = 10_000;
+    /** With more unapplied entries, each read waits for them. */
+    private static final int MAX_LISTED_ENTRIES = 128;
     /** After so many ticks without a read, the replica lets its lease expire. */
     private static final int IDLE_TICKS = 30;
+    /** The same if the next read came within this time after the last lease: the Region is read rarely, but regularly. */
+    private static final int LONG_IDLE_TICKS = 300;
 
-    /**
-     * The state under which the newest versions may be read.
-     *
-     * @param fromIndex a storage snapshot must contain this entry
-     * @param awaitedIndex the replica must have applied this entry when a read takes its storage snapshot: a client may
-     *     have seen its effect already
-     * @param installs the number of Raft snapshots that have replaced the rows
-     */
-    public record Serving(
-            long term,
-            long rangeVersion,
-            Lease lease,
-            long fromIndex,
-            long awaitedIndex,
-            boolean leads,
-            long installs) {
-        public static final Serving NONE = new Serving(0, 0, Lease.NONE, 0, 0, false, 0);
-
-        /** Whether the term, the range and the rows are still those of an earlier state. */
-        public boolean continues(Serving earlier) {
-            return term != 0
-                    && term == earlier.term
-                    && rangeVersion == earlier.rangeVersion
-                    && installs == earlier.installs;
-        }
-    }
+    private static final List<UnappliedEntry> UNLISTED = List.of(UnappliedEntry.UNKNOWN);
 
     /**
      * Identifies the rows of the replica. While this is unchanged, only log entries change the rows.
@@ -53,28 +35,19 @@ public final class ReplicaReads {
      */
     public record Rows(long rangeVersion, long installs) {}
 
-    /**
-     * The maximum age of the rows.
-     *
-     * @param asOf everything that was committed before this moment is applied when {@code index} is
-     */
-    public record Heard(Lease asOf, long index, Rows rows) {}
-
     /** A read that waits until an entry is applied. */
-    private record Waiter(long index, long sinceNs, Runnable proceed, Runnable reject) {}
+    private record Waiter(long index, long sinceNs, CompletableFuture<Boolean> isVisible) {}
 
     private final RegionPeer peer;
     private final StoreContext store;
-    private volatile Serving serving = Serving.NONE;
+    /** Null while the rows must not be read. */
+    private ReadState state;
     /** Null while the rows must not be read. */
     private volatile Rows rows;
-    /** Null if the age is unknown, or the rows must not be read. */
-    private volatile Heard heard;
     /** The last entry whose effect is visible to new storage snapshots. */
     private volatile long visibleIndex;
-    /** Rises with each change of the rows. Odd while entries are being applied. Only the loop writes it. */
-    private volatile long changes;
 
+    private boolean isApplying;
     private long installs;
 
     /** Guarded by itself. */
@@ -88,6 +61,9 @@ public final class ReplicaReads {
     private volatile boolean leaseRequested;
 
     private int idleTicks;
+    private int maxIdleTicks = IDLE_TICKS;
+    /** A request for a lease before this time follows soon after the last lease. Null before a lease has expired. */
+    private Long soonUntilNs;
     /** Whether the Store is about to stop. */
     private boolean stopping;
 
@@ -105,119 +81,133 @@ public final class ReplicaReads {
 
     /** Publishes the current state. The loop calls this before it sends messages, and whenever the Region changes. */
     public void publish() {
-        Serving now = current();
-        if (!now.equals(serving)) {
-            serving = now;
-        }
-        publishRows();
+        publish(visibleIndex);
     }
 
-    private void publishRows() {
+    private void publish(long visible) {
         if (peer.group() == null || !peer.mayServeReads() || !peer.isInitialized()) {
-            rows = null;
-            heard = null;
+            withdraw();
             return;
         }
-        Rows now = new Rows(peer.region().getEpoch().getRangeVersion(), installs);
-        if (!now.equals(rows)) {
-            rows = now;
-        }
-        publishHeard(now);
-    }
-
-    private void publishHeard(Rows now) {
-        Heard before = heard;
-        long index = peer.group().node().heardIndex();
-        if (index == 0) {
-            heard = null;
-            return;
-        }
-        long asOfNs = peer.group().node().heardAsOfNs();
-        if (before == null || before.asOf.untilNs() != asOfNs || !before.rows.equals(now)) {
-            heard = new Heard(peer.group().heardAsOf(), index, now);
-        }
-    }
-
-    private Serving current() {
         Region region = peer.region();
-        if (peer.group() == null || !peer.mayServeReads() || !peer.isInitialized()) {
-            return Serving.NONE;
-        }
         long rangeVersion = region.getEpoch().getRangeVersion();
-        long term = peer.group().node().term();
-        if (peer.serving()) {
-            // Without other replicas, a client can see an entry only after it is visible on this Store.
-            boolean seenElsewhere =
-                    region.getPeersCount() > 1 && !store.failPoints().hit("leader-read-not-awaited");
-            long awaited = seenElsewhere ? peer.group().node().commitIndex() : 0;
-            return new Serving(
-                    term,
-                    rangeVersion,
-                    peer.configChanges.usableLease(peer.group().lease()),
-                    0,
-                    awaited,
-                    true,
-                    installs);
+        if (rows == null || rows.rangeVersion != rangeVersion) {
+            rows = new Rows(rangeVersion, installs);
         }
-        if (peer.group().node().role() != Role.FOLLOWER) {
-            return Serving.NONE;
+        RawNode node = peer.group().node();
+        boolean leads = peer.serving();
+        Lease lease = leads
+                ? peer.configChanges.usableLease(peer.group().lease())
+                : peer.group().replicaLease();
+        long awaited = lease == Lease.NONE ? 0 : awaitedIndex(leads);
+        Heard heard = heard();
+        ReadState before = state;
+        boolean sameRecord = before != null && before.region() == region;
+        if (sameRecord
+                && before.term() == node.term()
+                && before.leads() == leads
+                && before.lease().equals(lease)
+                && before.visibleIndex() == visible
+                && before.awaitedIndex() == awaited
+                && before.heard() == heard) {
+            return;
         }
-        Lease lease = peer.group().replicaLease();
-        if (lease == Lease.NONE) {
-            return Serving.NONE;
+        Span keys = sameRecord
+                ? before.keys()
+                : Span.of(region.getStart().toByteArray(), region.getEnd().toByteArray());
+        state = new ReadState(
+                peer, region, keys, node.term(), leads, lease, visible, awaited, unapplied(visible, awaited), heard);
+        store.readStates().replace(before, state);
+    }
+
+    private long awaitedIndex(boolean leads) {
+        if (!leads) {
+            return peer.group().node().lastIndex();
         }
-        return new Serving(
-                term,
-                rangeVersion,
-                lease,
-                peer.group().node().replicaLeaseIndex(),
-                store.failPoints().hit("replica-read-not-awaited")
-                        ? 0
-                        : peer.group().node().lastIndex(),
-                false,
-                installs);
+        // Without other replicas, a client can see an entry only after it is visible on this Store.
+        return peer.region().getPeersCount() > 1 ? peer.group().node().commitIndex() : 0;
+    }
+
+    /** Reuses the entries of the last state, which readers may have parsed. No entry is replaced under a lease. */
+    private List<UnappliedEntry> unapplied(long visible, long awaited) {
+        if (awaited <= visible) {
+            return List.of();
+        }
+        if (!leaseRequested || awaited - visible > MAX_LISTED_ENTRIES) {
+            return UNLISTED;
+        }
+        List<UnappliedEntry> entries = new ArrayList<>();
+        ReadState before = state;
+        if (before != null
+                && before.unapplied() != UNLISTED
+                && before.term() == peer.group().node().term()
+                && before.awaitedIndex() > visible) {
+            List<UnappliedEntry> listed = before.unapplied();
+            entries.addAll(listed.subList((int) (visible - before.visibleIndex()), listed.size()));
+        }
+        peer.group()
+                .node()
+                .entries(visible + entries.size() + 1, awaited)
+                .forEach(entry -> entries.add(UnappliedEntry.of(entry)));
+        return entries.size() == awaited - visible ? entries : UNLISTED;
+    }
+
+    private Heard heard() {
+        RawNode node = peer.group().node();
+        if (node.heardIndex() == 0) {
+            return null;
+        }
+        Heard before = state == null ? null : state.heard();
+        return before != null && before.asOf().untilNs() == node.heardAsOfNs()
+                ? before
+                : new Heard(peer.group().heardAsOf(), node.heardIndex());
+    }
+
+    private void withdraw() {
+        rows = null;
+        if (state != null) {
+            store.readStates().replace(state, null);
+            state = null;
+        }
     }
 
     /** Whether this replica serves the newest versions as a follower. */
     boolean isFollowing() {
-        Serving now = serving;
-        return now != Serving.NONE && !now.leads;
+        return state != null && !state.leads() && state.lease() != Lease.NONE;
     }
 
     /** Withdraws the published state before rows are replaced or deleted. Waiting reads fail. */
     void stop() {
         installs++;
+        withdraw();
         // A statement that has no storage snapshot yet must not take one of the other rows.
-        long now = changes;
-        changes = now + 2;
-        serving = Serving.NONE;
-        rows = null;
-        heard = null;
-        rejectWaiting();
+        store.readStates().rowsEnd();
+        endWaits(waiter -> true, false);
     }
 
     /** Must be called before an entry is applied that may change rows. */
     void applying() {
-        long now = changes;
-        if ((now & 1) == 0) {
-            changes = now + 1;
+        if (!isApplying) {
+            isApplying = true;
+            store.readStates().beginApplying();
         }
     }
 
-    /** Must be called when all applied effects are visible. Resumes the reads that wait for them. */
-    void visible(long appliedIndex) {
-        long now = changes;
-        if ((now & 1) == 1) {
-            changes = now + 1;
+    /** Must be called when the changes since {@link #applying} are visible. */
+    void rowsVisible() {
+        if (isApplying) {
+            isApplying = false;
+            store.readStates().endApplying();
         }
+    }
+
+    /** Must be called when all applied effects are visible. Publishes them, then resumes the reads that wait for them. */
+    void visible(long appliedIndex) {
+        publish(appliedIndex);
+        rowsVisible();
         visibleIndex = appliedIndex;
         if (anyWaiting) {
-            List<Waiter> ready = new ArrayList<>();
-            synchronized (waiting) {
-                waiting.removeIf(waiter -> waiter.index <= appliedIndex && ready.add(waiter));
-                anyWaiting = !waiting.isEmpty();
-            }
-            ready.forEach(waiter -> waiter.proceed.run());
+            endWaits(waiter -> waiter.index <= appliedIndex, true);
         }
     }
 
@@ -226,6 +216,8 @@ public final class ReplicaReads {
         idleTicks = 0;
         if (!leaseRequested && !stopping) {
             leaseRequested = true;
+            maxIdleTicks =
+                    soonUntilNs != null && store.clock().nanoTime() - soonUntilNs < 0 ? LONG_IDLE_TICKS : IDLE_TICKS;
             peer.group().node().wantReplicaLease(true);
         }
         peer.wake();
@@ -248,14 +240,16 @@ public final class ReplicaReads {
 
     void tick(long nowNs) {
         if (anyWaiting) {
-            expire(nowNs - store.groupSettings().promiseNs() / 4);
+            long arrivedUntilNs = nowNs - store.groupSettings().promiseNs() / 4;
+            endWaits(waiter -> waiter.sinceNs - arrivedUntilNs <= 0, false);
         }
         if (readArrived) {
             readArrived = false;
             idleTicks = 0;
             // The leader of a hibernated group has no lease.
             peer.wake();
-        } else if (leaseRequested && ++idleTicks > IDLE_TICKS) {
+        } else if (leaseRequested && ++idleTicks > maxIdleTicks) {
+            soonUntilNs = nowNs + LONG_IDLE_TICKS * store.groupSettings().tickNs();
             leaseRequested = false;
             peer.group().node().wantReplicaLease(false);
         }
@@ -266,34 +260,16 @@ public final class ReplicaReads {
         return leaseRequested || anyWaiting;
     }
 
-    private void expire(long arrivedUntilNs) {
-        List<Waiter> late = new ArrayList<>();
+    private void endWaits(Predicate<Waiter> ends, boolean isVisible) {
+        List<Waiter> ended = new ArrayList<>();
         synchronized (waiting) {
-            waiting.removeIf(waiter -> waiter.sinceNs - arrivedUntilNs <= 0 && late.add(waiter));
+            waiting.removeIf(waiter -> ends.test(waiter) && ended.add(waiter));
             anyWaiting = !waiting.isEmpty();
         }
-        late.forEach(waiter -> waiter.reject.run());
-    }
-
-    private void rejectWaiting() {
-        List<Waiter> all;
-        synchronized (waiting) {
-            all = List.copyOf(waiting);
-            waiting.clear();
-            anyWaiting = false;
-        }
-        all.forEach(waiter -> waiter.reject.run());
+        ended.forEach(waiter -> waiter.isVisible.complete(isVisible));
     }
 
     // ---- readers on any thread -------------------------------------------------------------------------------------
-
-    public Serving serving() {
-        return serving;
-    }
-
-    public Heard heard() {
-        return heard;
-    }
 
     /** Null while the rows must not be read. */
     public Rows rows() {
@@ -302,10 +278,6 @@ public final class ReplicaReads {
 
     public long visibleIndex() {
         return visibleIndex;
-    }
-
-    public long changes() {
-        return changes;
     }
 
     /** Records a read. Returns true if the loop must request a lease. */
@@ -317,19 +289,20 @@ public final class ReplicaReads {
     }
 
     /**
-     * Runs one of the two callbacks, once: the first when the entry is visible, the second after a timeout or when the
-     * replica stops serving. It runs on this thread or in the loop.
+     * Completes with true when an entry is visible, and with false after a timeout or when the replica stops serving. It
+     * completes within the call or in the loop.
      */
-    public void await(long index, Runnable proceed, Runnable giveUp) {
+    public CompletableFuture<Boolean> awaitVisible(long index) {
         synchronized (waiting) {
             // The order matters: the loop publishes the index before it reads this field.
             anyWaiting = true;
-            if (visibleIndex < index && waiting.size() < MAX_WAITING) {
-                waiting.add(new Waiter(index, store.clock().nanoTime(), proceed, giveUp));
-                return;
+            if (visibleIndex < index && rows != null && waiting.size() < MAX_WAITING) {
+                Waiter waiter = new Waiter(index, store.clock().nanoTime(), new CompletableFuture<>());
+                waiting.add(waiter);
+                return waiter.isVisible;
             }
             anyWaiting = !waiting.isEmpty();
         }
-        (visibleIndex >= index ? proceed : giveUp).run();
+        return CompletableFuture.completedFuture(visibleIndex >= index);
     }
 }

@@ -30,6 +30,9 @@ public interface StoreContext {
     /** The newest versions of recently used keys. */
     VersionCache versions();
 
+    /** The states that the peers publish for reads of the newest versions. */
+    ReadStates readStates();
+
     LogStore logs();
 
     /** Null unless this Store writes rows without log entries. */

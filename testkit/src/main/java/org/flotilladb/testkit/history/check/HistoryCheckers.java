@@ -24,6 +24,7 @@ public final class HistoryCheckers {
             case WRITE_SKEW -> new WriteSkewChecker();
             case SETS -> new SetChecker();
             case MONOTONIC_READS -> new MonotonicReadsChecker();
+            case CAUSAL_READS -> new CausalReadsChecker();
             case UNIQUE_KEYS -> new UniqueKeyChecker();
             case FOREIGN_KEYS -> new ForeignKeyChecker();
         };

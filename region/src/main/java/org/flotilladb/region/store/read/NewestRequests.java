@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -11,6 +11,8 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
+import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.region.store.command.ScanPages;
 import org.flotilladb.region.store.common.RegionErrors;
 
 /**
@@ -33,32 +35,55 @@ public final class NewestRequests {
             return;
         }
         byte[] first = (request.hasScan() ? request.getScan().getStart() : request.getKeys(0)).toByteArray();
-        NewestRows rows = reader.open(first, request.hasScan());
-        if (rows != null) {
-            answer.accept(read(rows, request));
+        // Keys of further Regions would make this Store request leases that no application here needs.
+        if (!reader.areInOneRegion(first, request.getKeysList())) {
+            answer.accept(refusal());
+            return;
+        }
+        NewestRows rows = reader.open(first, request.hasScan(), null);
+        if (rows.obstacle() == null) {
+            read(rows, request, answer);
         } else {
-            reader.await(first).thenAccept(later -> answer.accept(read(later, request)));
+            rows.close();
+            answer.accept(RegionErrors.notReady("the replica has no valid lease"));
         }
     }
 
-    private RegionResponse read(NewestRows opened, ReadNewestRequest request) {
-        if (opened == null) {
-            return RegionErrors.notReady("the replica has no valid lease");
-        }
+    private static void read(NewestRows rows, ReadNewestRequest request, Consumer<RegionResponse> answer) {
         ReadNewestResponse.Builder response = ReadNewestResponse.newBuilder();
-        try (NewestRows rows = opened) {
-            boolean served = request.hasScan()
-                    ? scan(rows, request.getScan(), response)
-                    : request.getKeysList().stream().allMatch(key -> get(rows, key, response));
-            return served && readBeside(rows, request.getBeside(), response)
-                    ? RegionResponse.newBuilder().setReadNewest(response).build()
-                    : RegionErrors.changeRefused("the newest versions cannot be read from one moment of this replica");
+        boolean served;
+        try {
+            served = (request.hasScan()
+                            ? scan(rows, request.getScan(), response)
+                            : request.getKeysList().stream().allMatch(key -> get(rows, key, response)))
+                    && readBeside(rows, request.getBeside(), response);
+        } catch (RuntimeException e) {
+            rows.close();
+            throw e;
         }
+        if (served || rows.obstacle() != ReadObstacle.NOT_APPLIED) {
+            rows.close();
+            answer.accept(
+                    served ? RegionResponse.newBuilder().setReadNewest(response).build() : refusal());
+            return;
+        }
+        rows.awaitRetry().thenAccept(again -> {
+            if (again) {
+                read(rows, request, answer);
+            } else {
+                rows.close();
+                answer.accept(RegionErrors.notReady("the replica has not applied its log"));
+            }
+        });
+    }
+
+    private static RegionResponse refusal() {
+        return RegionErrors.changeRefused("the newest versions cannot be read from one moment of this replica");
     }
 
     private static boolean get(NewestRows rows, ByteString key, ReadNewestResponse.Builder response) {
         Read read = rows.get(key.toByteArray());
-        if (read == Read.NOT_SERVED || read.locked() != null) {
+        if (read == Read.NOT_SERVED) {
             return false;
         }
         if (read.value() != null) {
@@ -74,7 +99,7 @@ public final class NewestRequests {
                 false,
                 ScanPages.maxRows(request),
                 ScanPages.maxBytes(request));
-        if (page == Page.NOT_SERVED || page.locked() != null) {
+        if (page == Page.NOT_SERVED) {
             return false;
         }
         response.setScan(ScanPages.response(page));
@@ -85,20 +110,12 @@ public final class NewestRequests {
      * Reads an additional key after the rows. A client reads the catalog version with it: a DDL statement commits the
      * new catalog version before any change that old plans do not fit.
      */
-    private boolean readBeside(NewestRows rows, ByteString beside, ReadNewestResponse.Builder response) {
+    private static boolean readBeside(NewestRows rows, ByteString beside, ReadNewestResponse.Builder response) {
         if (beside.isEmpty()) {
             return true;
         }
-        byte[] key = beside.toByteArray();
-        Read read;
-        if (rows.covers(key)) {
-            read = rows.get(key);
-        } else {
-            try (NewestRows other = reader.open(key, false)) {
-                read = other == null ? Read.NOT_SERVED : other.get(key);
-            }
-        }
-        if (read == Read.NOT_SERVED || read.locked() != null) {
+        Read read = rows.peek(beside.toByteArray());
+        if (read == Read.NOT_SERVED) {
             return false;
         }
         if (read.value() != null) {

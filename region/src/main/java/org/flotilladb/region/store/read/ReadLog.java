@@ -1,0 +1,96 @@
+package org.flotilladb.region.store.read;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads.Page;
+import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.store.replica.ReadState.Span;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results that a statement has received. The statement may continue at a later moment at which they are the same. A
+ * statement that reads more than the log holds stays at its moment. Not thread-safe.
+ */
+final class ReadLog {
+    private static final int MAX_ROWS = 1024;
+    private static final int MAX_BYTES = 1 << 20;
+
+    private interface Result {
+        /** False also if the moment refuses the read. */
+        boolean isSameAt(ReadMoment moment);
+    }
+
+    private record Value(byte[] key, boolean peeks, byte @Nullable [] value) implements Result {
+        @Override
+        public boolean isSameAt(ReadMoment moment) {
+            Read now = moment.get(key, peeks);
+            return now != Read.NOT_SERVED && Arrays.equals(now.value(), value);
+        }
+    }
+
+    /** All rows of a span, in the order of the scan. */
+    private record Rows(Span span, boolean reverse, List<Pair> rows) implements Result {
+        @Override
+        public boolean isSameAt(ReadMoment moment) {
+            int found = 0;
+            for (Span rest = span; ; ) {
+                Page page = moment.scan(rest, false, rows.size() - found + 1, MAX_BYTES);
+                for (Pair row : page.rows()) {
+                    if (found == rows.size() || !isSame(row, rows.get(reverse ? rows.size() - 1 - found : found))) {
+                        return false;
+                    }
+                    found++;
+                }
+                if (page.resumeKey() == null) {
+                    return page != Page.NOT_SERVED && found == rows.size();
+                }
+                rest = new Span(page.resumeKey(), span.end());
+            }
+        }
+
+        private static boolean isSame(Pair one, Pair other) {
+            return Arrays.equals(one.key(), other.key()) && Arrays.equals(one.value(), other.value());
+        }
+    }
+
+    private final List<Result> results = new ArrayList<>(4);
+    private long rowCount;
+    private long sizeBytes;
+
+    void add(byte[] key, boolean peeks, Read read) {
+        if (fits(1, key.length + (read.value() == null ? 0 : read.value().length))) {
+            results.add(new Value(key, peeks, read.value()));
+        }
+    }
+
+    void add(Span requested, boolean reverse, Page page) {
+        long pageBytes = 0;
+        for (int i = 0; !isFull() && i < page.rows().size(); i++) {
+            pageBytes += page.rows().get(i).key().length + page.rows().get(i).value().length;
+        }
+        if (fits(Math.max(1, page.rows().size()), pageBytes)) {
+            byte[] resume = page.resumeKey();
+            Span covered = resume == null
+                    ? requested
+                    : reverse ? new Span(resume, requested.end()) : new Span(requested.start(), resume);
+            results.add(new Rows(covered, reverse, page.rows()));
+        }
+    }
+
+    private boolean fits(int rows, long bytes) {
+        rowCount += rows;
+        sizeBytes += bytes;
+        return !isFull();
+    }
+
+    boolean isFull() {
+        return rowCount > MAX_ROWS || sizeBytes > MAX_BYTES;
+    }
+
+    /** Repeats all reads. Returns false if one has another result, or if the moment refuses it. */
+    boolean isSameAt(ReadMoment moment) {
+        return !isFull() && results.stream().allMatch(result -> result.isSameAt(moment));
+    }
+}
