@@ -5,15 +5,13 @@ import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
-import org.flotilladb.engine.memory.MemoryKeySpace;
+import org.flotilladb.engine.internal.alter.StoredJobs;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,6 +25,8 @@ class JobSessionTest {
     private static final String MANY = "SYSTEM_RANGE(1, 10010) r(x)";
     private static final String LARGE_TABLE =
             "CREATE TABLE t(id INT, e ENUM('a', 'b'), pad VARCHAR) AS SELECT x, 'a', REPEAT('x', 10000) FROM SYSTEM_RANGE(1, 120)";
+    private static final String PARENT_WITHOUT_LAST =
+            "CREATE TABLE parent(id INT PRIMARY KEY) AS SELECT id FROM t WHERE id < 120";
     private static final String FOREIGN_KEYS = "SELECT COUNT(*) FROM INFORMATION_SCHEMA.REFERENTIAL_CONSTRAINTS";
 
     private final SqlFixture sql = new SqlFixture();
@@ -99,64 +99,40 @@ class JobSessionTest {
         check(session, "SELECT STATE FROM FLOTILLA.JOBS WHERE STATE <> 'CANCELLED'", "");
     }
 
-    @Test
-    void foreignKeyIsRemovedAfterItsUserHasLostTheRights() throws SQLException {
-        SqlSession admin = sql.session();
-        run(
-                admin,
-                LARGE_TABLE,
-                "CREATE TABLE parent(id INT PRIMARY KEY) AS SELECT id FROM t WHERE id < 120",
-                "CREATE USER ann PASSWORD 'a' ADMIN");
-        duringValidation(admin, "ALTER USER ann ADMIN FALSE");
-        try (SqlSession ann = sql.process().connect("ann", "a".toCharArray(), Map.of())) {
-            assertEquals(
-                    "23506",
-                    fails(ann, "ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES parent")
-                            .getSQLState());
-        }
-        check(admin, "SELECT IS_ADMIN FROM INFORMATION_SCHEMA.USERS WHERE USER_NAME = 'ANN'", "FALSE");
-        check(admin, FOREIGN_KEYS, "0");
-        check(admin, "SELECT STATE FROM FLOTILLA.JOBS", "FAILED");
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {
+                "DROP USER ann",
                 "ALTER TABLE t RENAME CONSTRAINT first_name TO second_name",
                 "ALTER TABLE parent ADD note VARCHAR"
             })
-    void foreignKeyIsValidatedAfterAnotherStatementHasRedefinedIt(String statement) throws SQLException {
-        SqlSession session = sql.session();
-        SqlSession other = sql.session();
-        run(session, LARGE_TABLE, "CREATE TABLE parent(id INT PRIMARY KEY) AS SELECT id FROM t WHERE id < 120");
-        AtomicBoolean hasRun = duringValidation(other, statement);
-        assertEquals(
-                "23506",
-                fails(session, "ALTER TABLE t ADD CONSTRAINT first_name FOREIGN KEY (id) REFERENCES parent")
-                        .getSQLState());
-        assertTrue(hasRun.get());
+    void violatedForeignKeyThatAnEarlierReleaseHasCommittedIsRemoved(String meanwhile) throws SQLException {
+        SqlDatabase process = sql.process();
+        SqlSession session = sql.session(process);
+        run(
+                session,
+                LARGE_TABLE,
+                PARENT_WITHOUT_LAST,
+                "CREATE USER ann PASSWORD 'a' ADMIN",
+                "ALTER TABLE t ADD CONSTRAINT first_name FOREIGN KEY (id) REFERENCES parent NOCHECK");
+        long id = Long.parseLong(query(session, "CALL DB_OBJECT_ID('CONSTRAINT', 'PUBLIC', 'FIRST_NAME')"));
+        run(session, meanwhile);
+        StoredJobs.continueValidation(process, "ANN", "FIRST_NAME", id);
         check(session, FOREIGN_KEYS, "0");
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE;FAILED");
     }
 
-    /** Runs a statement once, between two transactions of the first job, after its foreign key has become visible. */
-    private AtomicBoolean duringValidation(SqlSession session, String statement) {
-        MemoryKeySpace keys = sql.cluster.process();
-        AtomicBoolean isActing = new AtomicBoolean();
-        sql.cluster.beforeEachCommit(() -> {
-            if (Thread.currentThread().getName().equals("flotilla-job-1")
-                    && keys.locksHeld() == 0
-                    && isActing.compareAndSet(false, true)) {
-                try {
-                    if (query(session, FOREIGN_KEYS).equals("1")) {
-                        run(session, statement);
-                    } else {
-                        isActing.set(false);
-                    }
-                } catch (SQLException e) {
-                    throw new IllegalStateException(e);
-                }
-            }
-        });
-        return isActing;
+    @Test
+    void foreignKeyThatAnEarlierReleaseHasBegunIsCheckedBeforeItsCommit() throws SQLException {
+        SqlDatabase process = sql.process();
+        SqlSession session = sql.session(process);
+        String statement = "ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES parent";
+        run(session, LARGE_TABLE, PARENT_WITHOUT_LAST, "CREATE INDEX ON t(id)");
+        StoredJobs.continueCatchUp(process, SqlFixture.USER, statement);
+        check(session, FOREIGN_KEYS, "0");
+        run(session, "INSERT INTO parent VALUES 120");
+        StoredJobs.continueCatchUp(process, SqlFixture.USER, statement);
+        check(session, FOREIGN_KEYS, "1");
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE;FAILED;DONE");
     }
 }

@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,6 +29,7 @@ import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.internal.alter.StoredJobs;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -188,7 +190,8 @@ class OnlineChangeTest {
                 "ALTER TABLE t ALTER COLUMN g SET NOT NULL",
                 "ALTER TABLE t ADD CONSTRAINT small CHECK (g < 10)",
                 "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent",
-                "ALTER TABLE t ADD FOREIGN KEY (note) REFERENCES parent(name)"
+                "ALTER TABLE t ADD FOREIGN KEY (note) REFERENCES parent(name)",
+                "ALTER TABLE t ADD COLUMN \"ROWNUM\" INT DEFAULT 3 REFERENCES parent ON DELETE SET NULL"
             })
     void changeBesideWritesGivesTheResultOfH2(String statement) throws SQLException {
         betweenBatches(commit -> {
@@ -215,7 +218,7 @@ class OnlineChangeTest {
                 "ALTER TABLE t ALTER COLUMN g SET NOT NULL             | UPDATE t SET g = NULL WHERE id = 1 | 90081",
                 "ALTER TABLE t ADD CHECK (g < 10)                      | UPDATE t SET g = 10 WHERE id = 1   | 23513",
                 "ALTER TABLE t ALTER COLUMN u SET DATA TYPE SMALLINT   | UPDATE t SET u = 99999 WHERE id = 1| 22004",
-                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent   | DELETE FROM parent WHERE id = 4    | 23506"
+                "ALTER TABLE t ADD CONSTRAINT nocheck CHECK (g < 10)   | UPDATE t SET g = 10 WHERE id = 1   | 23513"
             })
     void violationBehindTheCopyUndoesTheChange(String statement, String write, String state) throws SQLException {
         String definitions = query(other, "SCRIPT NODATA");
@@ -231,6 +234,107 @@ class OnlineChangeTest {
         run(other, "CREATE INDEX t_next ON t(u)");
         sql.cluster.removeDropped();
         assertSound();
+    }
+
+    /**
+     * The write comes before the last commit that can precede the switch, when the job has checked all rows. H2 runs it
+     * without the foreign key.
+     */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent ON DELETE CASCADE | DELETE FROM parent WHERE id = 4",
+                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent | UPDATE t SET g = 10 WHERE id = 1",
+                "ALTER TABLE t ADD FOREIGN KEY (note) REFERENCES parent(name) ON UPDATE CASCADE"
+                        + " | UPDATE parent SET name = 'q' WHERE id = 4",
+                "ALTER TABLE t ADD COLUMN p INT DEFAULT 4 REFERENCES parent ON DELETE SET NULL | DELETE FROM parent",
+                "ALTER TABLE t ADD FOREIGN KEY (u) REFERENCES t ON DELETE SET DEFAULT | UPDATE t SET id = 0 WHERE id = 1",
+                "ALTER TABLE t ADD COLUMN boss INT DEFAULT 300 REFERENCES t ON DELETE CASCADE | DELETE FROM t WHERE id = 300",
+                "CREATE TABLE c(x INT PRIMARY KEY, p INT REFERENCES parent) AS SELECT x, 4 FROM SYSTEM_RANGE(1, 10001)"
+                        + " | DELETE FROM parent WHERE id = 4"
+            })
+    void rejectedForeignKeyLeavesNothing(String statement, String write) throws SQLException {
+        String definitions = withoutCounts(query(other, "SCRIPT NODATA"));
+        whenAllRowsAreChecked(() -> {
+            assertEquals(definitions, withoutCounts(query(other, "SCRIPT NODATA")));
+            onBoth(write);
+        });
+        assertEquals("23506", fails(owner, statement).getSQLState());
+        assertJobs("FAILED");
+        assertEquals(definitions, withoutCounts(query(other, "SCRIPT NODATA")));
+        assertLikeH2("t");
+        run(other, "DROP TABLE parent");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent"
+                        + " | DELETE FROM t WHERE g = 4; DELETE FROM parent WHERE id = 4",
+                "ALTER TABLE t ADD FOREIGN KEY (note) REFERENCES parent(name)"
+                        + " | UPDATE parent SET name = CONCAT('p', 9 - id)",
+                "ALTER TABLE t ADD COLUMN boss INT DEFAULT 300 REFERENCES t"
+                        + " | UPDATE t SET id = 0 WHERE id = 300; UPDATE t SET id = 300 WHERE id = 299"
+            })
+    void foreignKeyIsAddedBesideWritesThatKeepIt(String statement, String writes) throws SQLException {
+        whenAllRowsAreChecked(() -> onBoth(writes));
+        run(owner, statement);
+        onH2(statement.startsWith("ALTER TABLE t ADD COLUMN") ? "ALTER TABLE t ADD boss INT DEFAULT 300" : statement);
+        assertJobs("DONE");
+        assertLikeH2("t");
+        run(other, "ALTER TABLE parent ADD COLUMN more INT");
+    }
+
+    @Test
+    void createTableAsChecksItsForeignKeysInAJob() throws SQLException {
+        String create = "CREATE TABLE %s(x INT PRIMARY KEY, p INT REFERENCES parent, boss INT REFERENCES %1$s)"
+                + " AS SELECT x, x / 10002 * 10, NULLIF(x - 1, 0) FROM SYSTEM_RANGE(1, %d)";
+        run(owner, create.formatted("c", 10_001));
+        assertEquals("23503", fails(other, "DELETE FROM c WHERE x = 1").getSQLState());
+        assertEquals("23506", fails(owner, create.formatted("d", 10_002)).getSQLState());
+        assertJobs("DONE;FAILED");
+        assertSound();
+    }
+
+    @Test
+    void cancelledColumnWithAForeignKeyIsNotAdded() throws SQLException {
+        whenAllRowsAreChecked(() -> run(other, "CALL FLOTILLA_CANCEL_JOB(1)"));
+        assertEquals(
+                "57014",
+                fails(owner, "ALTER TABLE t ADD COLUMN p INT REFERENCES parent").getSQLState());
+        assertLikeH2("t");
+    }
+
+    @Test
+    void exchangedColumnsOfTheParentFailTheJob() throws SQLException {
+        run(other, "ALTER TABLE parent ADD COLUMN code INT UNIQUE");
+        whenAllRowsAreChecked(() -> run(
+                other, "ALTER TABLE parent RENAME COLUMN id TO old", "ALTER TABLE parent RENAME COLUMN code TO id"));
+        assertEquals(
+                "55000",
+                fails(owner, "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent(id)")
+                        .getSQLState());
+        assertSound();
+    }
+
+    private interface Statements {
+        void run() throws SQLException;
+    }
+
+    /** Runs statements once, before the commit of the last batch that checks rows against foreign keys. */
+    private void whenAllRowsAreChecked(Statements statements) {
+        AtomicBoolean hasRun = new AtomicBoolean();
+        betweenBatches(commit -> {
+            long checked = StoredJobs.rowsWithParents(otherProcess);
+            // The last batch of the table t, or of a new table with 10,001 rows.
+            if (((checked > 200 && checked < ROWS) || checked == 10_000) && !hasRun.getAndSet(true)) {
+                statements.run();
+            }
+        });
     }
 
     private static String withoutCounts(String script) {
@@ -436,6 +540,28 @@ class OnlineChangeTest {
         }
         assertJobs("CANCELLED");
         assertSound();
+    }
+
+    @Test
+    void cancelledStatementWhoseProcessCannotUndoItsJobIsNotContinued() throws Exception {
+        CountDownLatch cancels = new CountDownLatch(1);
+        sql.cluster.beforeEachCommit(() -> {
+            if (isJobThread()) {
+                assertDoesNotThrow(() -> cancels.await());
+                throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "planned by the test");
+            }
+        });
+        Progress.listen(text -> {
+            cancels.countDown();
+            throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
+        });
+        try {
+            assertEquals(
+                    "57014", fails(owner, "ALTER TABLE t ADD COLUMN more INT").getSQLState());
+        } finally {
+            Progress.listen(null);
+        }
+        assertJobs("CANCELLING");
     }
 
     @Test

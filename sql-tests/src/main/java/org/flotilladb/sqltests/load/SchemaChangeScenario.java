@@ -97,7 +97,7 @@ public final class SchemaChangeScenario {
                 new Change(
                         "ALTER TABLE accounts ADD FOREIGN KEY (client) REFERENCES clients",
                         "killed while it validates",
-                        checkpoint("VALIDATE", 2)));
+                        checkpoint("FIND_PARENTS", 2)));
         try (JavaProcess first = startLoad(0);
                 JavaProcess second = startLoad(1)) {
             for (Change change : changes) {

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.alter;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -74,9 +75,10 @@ final class CatalogCopy {
         return copy;
     }
 
-    /** Returns the catalog rows that make the writers of a table fill the change log of a job; with 0, end that. */
-    Map<byte[], byte[]> rowsWithJob(long table, long job) {
-        return changedTables(parameter -> parameter.table() == table ? new TableParameter(table, job) : parameter);
+    /** Returns the catalog rows that make the writers of some tables fill the change logs of a job; with 0, end that. */
+    Map<byte[], byte[]> rowsWithJob(Collection<Long> tables, long job) {
+        return changedTables(parameter ->
+                tables.contains(parameter.table()) ? new TableParameter(parameter.table(), job) : parameter);
     }
 
     private Map<byte[], byte[]> changedTables(UnaryOperator<TableParameter> change) {

@@ -1,7 +1,8 @@
 package org.flotilladb.engine.internal.alter;
 
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -44,9 +45,15 @@ final class CatalogEdit implements AutoCloseable {
     }
 
     /** Rejects the open transactions that write these tables, and makes new ones wait. */
-    void fence(Set<Long> tables) {
+    void fence(Collection<Long> tables) {
         tables.forEach(table -> change.fence(table, FENCE_TIMEOUT_MS));
         change.announce();
+    }
+
+    /** Makes all later writers of some tables fill the change logs of a job; with 0, ends that. */
+    void logChanges(List<Long> tables, long job) {
+        fence(tables);
+        new CatalogCopy(database.id(), transaction).rowsWithJob(tables, job).forEach(transaction::put);
     }
 
     /** Locks the record of a job. Later reads see everything that is committed now. */

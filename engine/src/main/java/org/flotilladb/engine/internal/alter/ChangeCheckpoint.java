@@ -19,13 +19,18 @@ final class ChangeCheckpoint {
 
     private static final int FORMAT = 1;
 
+    /** Has the {@link #references}. A release that reads only the first format would commit them unchecked. */
+    private static final int FORMAT_WITH_REFERENCES = 2;
+
     /** Checkpoints store the names. */
     enum Phase {
         /** The job converts the existing rows. */
         COPY,
-        /** The job converts the rows in the change log, and then commits the new catalog. */
+        /** The job checks the converted rows against its new foreign keys. */
+        FIND_PARENTS,
+        /** The job processes the change logs, and then commits the new catalog. */
         CATCH_UP,
-        /** The new catalog is committed. The job checks the existing rows against its new foreign keys. */
+        /** An earlier release has committed the new catalog, and has not yet checked the rows against its foreign keys. */
         VALIDATE
     }
 
@@ -83,8 +88,14 @@ final class ChangeCheckpoint {
     /** The records of the sequences that the statement creates. They are in no key before the end. */
     List<byte[]> sequences = List.of();
 
-    /** The foreign keys to validate. */
+    /** The new foreign keys of a job that an earlier release has begun. Their parents have no change log. */
     List<ForeignKey> foreignKeys = List.of();
+
+    /** See {@link ChangePlan#references}. */
+    String references = "";
+
+    /** The numbers of the other tables to which new foreign keys refer. */
+    List<Long> parents = List.of();
 
     ChangeCheckpoint(long database, JobStatement statement) {
         this.database = database;
@@ -101,13 +112,24 @@ final class ChangeCheckpoint {
         rowsDone = 0;
     }
 
-    ChangeLog changeLog(long job) {
-        return new ChangeLog(database, new TableParameter(sourceTable, job));
+    /** Begins the phase after {@link Phase#COPY}. */
+    void endCopy() {
+        begin(references.isEmpty() ? Phase.CATCH_UP : Phase.FIND_PARENTS);
+    }
+
+    /** Returns the numbers of the tables whose writers fill a change log, the changed table first. */
+    List<Long> loggedTables() {
+        return Stream.concat(Stream.of(sourceTable).filter(table -> table != 0), parents.stream())
+                .toList();
+    }
+
+    ChangeLog changeLog(long table, long job) {
+        return new ChangeLog(database, new TableParameter(table, job));
     }
 
     byte[] toBytes() {
         RowWriter out = new RowWriter();
-        out.number(FORMAT);
+        out.number(references.isEmpty() ? FORMAT : FORMAT_WITH_REFERENCES);
         statement.write(out);
         List.of(sourceTable, newTable, idsAbove, allowsMainColumn ? 1L : 0L, rowsDone, queryRuns, highestIndex)
                 .forEach(out::number);
@@ -120,13 +142,18 @@ final class ChangeCheckpoint {
             out.text(key.name());
             out.number(key.id());
         });
+        if (!references.isEmpty()) {
+            out.text(references);
+            write(out, parents, out::number);
+        }
         return out.toBytes();
     }
 
     /** Returns null for the format of a newer release. */
     static ChangeCheckpoint of(long database, byte[] stored) {
         RowReader in = new RowReader(stored);
-        if (in.number() != FORMAT) {
+        long format = in.number();
+        if (format != FORMAT && format != FORMAT_WITH_REFERENCES) {
             return null;
         }
         ChangeCheckpoint state = new ChangeCheckpoint(database, JobStatement.read(in));
@@ -143,6 +170,10 @@ final class ChangeCheckpoint {
         state.hiddenPrefixes = read(in, () -> state.readKey(in));
         state.sequences = read(in, in::block);
         state.foreignKeys = read(in, () -> new ForeignKey(in.text(), in.number()));
+        if (format == FORMAT_WITH_REFERENCES) {
+            state.references = in.text();
+            state.parents = read(in, in::number);
+        }
         return state;
     }
 

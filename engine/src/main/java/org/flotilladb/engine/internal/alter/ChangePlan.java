@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;
@@ -29,7 +30,6 @@ import org.h2.value.ValueNull;
 final class ChangePlan implements AutoCloseable {
 
     private final DryRun run;
-    private final JobStatement statement;
     private final Map<Long, TableShape> before;
     private final Map<Long, TableShape> after;
 
@@ -44,13 +44,14 @@ final class ChangePlan implements AutoCloseable {
 
     private final List<EntryIndex> newIndexes;
     private final List<Constraint> newConstraints;
+    private final List<ForeignKeyCheck> newForeignKeys;
 
     /** The columns that become NOT NULL in a table that is not copied. */
     private final List<Column> newlyRequired;
 
     private ChangePlan(DryRun run, ChangeCheckpoint state) throws SQLException {
         this.run = run;
-        this.statement = state.statement;
+        JobStatement statement = state.statement;
         this.before = TableShape.ofAll(run);
         run.execute(statement.definition());
         this.after = TableShape.ofAll(run);
@@ -65,11 +66,16 @@ final class ChangePlan implements AutoCloseable {
                 : TableShape.entryIndexes(target)
                         .filter(index -> writesRows() || !source.indexes().containsKey(index.prefix()))
                         .toList();
-        this.newConstraints = target == null || statement.hasKeyword("NOCHECK")
+        this.newConstraints = target == null
                 ? List.of()
                 : TableShape.ownConstraints(target)
                         .filter(each -> source == null || !source.constraints().contains(each.getName()))
+                        .filter(each -> each.getConstraintType().isUnique() || checksRows())
                         .toList();
+        this.newForeignKeys = newConstraints.stream()
+                .filter(ConstraintReferential.class::isInstance)
+                .map(each -> new ForeignKeyCheck(run.h2(), (ConstraintReferential) each, writtenParent(each)))
+                .toList();
         this.newlyRequired = target == null || writesRows()
                 ? List.of()
                 : Stream.of(target.getColumns())
@@ -77,6 +83,17 @@ final class ChangePlan implements AutoCloseable {
                                 !column.isNullable() && source.nullable().contains(column.getName()))
                         .toList();
         run.continueSequences(state.sequences);
+    }
+
+    /** With NOCHECK, H2 adds a constraint without a query on its table. */
+    private boolean checksRows() {
+        return writesRows() || run.watcher().readTables().contains(target.physicalId());
+    }
+
+    /** Returns the parent of a new foreign key as the other sessions write it. */
+    private TableShape writtenParent(Constraint reference) {
+        long number = ((KeySpaceTable) reference.getRefTable()).physicalId();
+        return number == target.physicalId() && source != null ? source : after.get(number);
     }
 
     /** Runs the statement of a job on the catalog that a transaction reads. Throws its errors. */
@@ -119,23 +136,37 @@ final class ChangePlan implements AutoCloseable {
         return target != null && !before.containsKey(target.physicalId());
     }
 
-    List<ChangeCheckpoint.ForeignKey> newForeignKeys() {
-        return newConstraints.stream()
-                .filter(ConstraintReferential.class::isInstance)
-                .map(ChangeCheckpoint.ForeignKey::of)
+    List<ForeignKeyCheck> newForeignKeys() {
+        return newForeignKeys;
+    }
+
+    /** Describes the new foreign keys. Like the {@link #layout}, they must be the same in each dry run of a job. */
+    String references() {
+        return newForeignKeys.stream().map(ForeignKeyCheck::describe).sorted().collect(Collectors.joining("\n"));
+    }
+
+    /** Returns the numbers of the other tables to which the new foreign keys refer. */
+    List<Long> parents() {
+        return newForeignKeys.stream()
+                .map(ForeignKeyCheck::parentTable)
+                .filter(table -> table != (source == null ? target.physicalId() : source.number()))
+                .distinct()
                 .toList();
     }
 
     /** Returns whether the statement needs the rows, and a job can process them one by one. */
     boolean suitsJob() {
-        if (target == null || run.watcher().createdTables().size() > 1 || changesOtherKeys()) {
+        if (target == null
+                || run.watcher().createdTables().size() > 1
+                || changesOtherKeys()
+                || !newForeignKeys.stream().allMatch(ForeignKeyCheck::canFindParents)) {
             return false;
         }
         if (source == null) {
-            return newForeignKeys().isEmpty();
+            return true;
         }
         return writesRows()
-                ? conversion != null && !statement.hasKeyword("ROWNUM")
+                ? conversion != null
                 : !newIndexes.isEmpty() || !newConstraints.isEmpty() || !newlyRequired.isEmpty() || !keepsRowNumbers();
     }
 

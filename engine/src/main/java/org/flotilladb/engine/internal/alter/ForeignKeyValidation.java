@@ -3,29 +3,18 @@ package org.flotilladb.engine.internal.alter;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.table.ForeignKeyLocks;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
-import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.h2.api.ErrorCode;
 import org.h2.constraint.ConstraintReferential;
-import org.h2.engine.SessionLocal;
-import org.h2.message.DbException;
 import org.h2.result.Row;
-import org.h2.value.Value;
 
 /**
- * Checks the existing rows against new foreign keys. All writers enforce these already, so a row that has its parent at
- * one timestamp keeps it. Used by the thread of the job.
+ * Ends a job whose foreign keys an earlier release has committed before it has checked the existing rows. All writers
+ * enforce these keys already, so a row that has its parent at one timestamp keeps it. Used by the thread of the job.
  */
 final class ForeignKeyValidation {
 
@@ -66,6 +55,9 @@ final class ForeignKeyValidation {
             return;
         }
         KeySpaceTable table = (KeySpaceTable) references.get(0).getTable();
+        List<ForeignKeyCheck> checks = references.stream()
+                .map(each -> new ForeignKeyCheck(run.h2(), each, TableShape.of((KeySpaceTable) each.getRefTable())))
+                .toList();
         byte[] prefix = table.rowsPrefix();
         byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, prefix));
         byte[] versionKey = CatalogKeys.catalogVersion(database.id());
@@ -83,7 +75,7 @@ final class ForeignKeyValidation {
                 KeyBatch batch = KeyBatch.ofRows(transaction, start, end, maxKeys);
                 List<Row> rows = new ArrayList<>();
                 batch.forEach((key, value) -> rows.add(table.decode(run.h2(), table.rowNumber(key), value)));
-                references.forEach(reference -> check(run.h2(), transaction, reference, rows));
+                checks.forEach(check -> check.checkChildren(transaction, rows, number -> false));
                 next.rowsDone += rows.size();
                 next.nextKey = batch.next() == null ? end : batch.next();
                 next.foreignKeys = batch.next() == null
@@ -93,34 +85,5 @@ final class ForeignKeyValidation {
                                 .toList();
             });
         }
-    }
-
-    private static void check(
-            SessionLocal session, KeyTransaction reader, ConstraintReferential reference, List<Row> rows) {
-        NavigableMap<byte[], Value[]> parents = new TreeMap<>(Arrays::compareUnsigned);
-        for (Row row : rows) {
-            Value[] values = ForeignKeyLocks.values(reference.getColumns(), row);
-            if (values != null) {
-                Row wanted = ForeignKeyLocks.wantedParent(session, reference, values);
-                if (wanted == null) {
-                    throw parentMissing(reference, values);
-                }
-                parents.put(ForeignKeyLocks.parentKey(session, reference, wanted), values);
-            }
-        }
-        Iterator<byte[]> found = reader.getAll(List.copyOf(parents.keySet())).iterator();
-        for (Value[] values : parents.values()) {
-            if (found.next() == null) {
-                throw parentMissing(reference, values);
-            }
-        }
-    }
-
-    private static DbException parentMissing(ConstraintReferential reference, Value[] values) {
-        return DbException.get(
-                ErrorCode.REFERENTIAL_INTEGRITY_VIOLATED_PARENT_MISSING_1,
-                reference.getName() + ": " + reference.getTable().getTraceSQL() + " refers to "
-                        + reference.getRefTable().getTraceSQL()
-                        + Stream.of(values).map(Value::getTraceSQL).collect(Collectors.joining(", ", " (", ")")));
     }
 }

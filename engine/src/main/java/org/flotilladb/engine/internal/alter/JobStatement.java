@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.internal.codec.RowReader;
@@ -92,12 +91,6 @@ record JobStatement(
     private String withoutSemicolon() {
         int end = SqlScanner.code(sql).indexOf(';');
         return end < 0 ? sql : sql.substring(0, end);
-    }
-
-    boolean hasKeyword(String word) {
-        return Pattern.compile("\\b" + word + "\\b", Pattern.CASE_INSENSITIVE)
-                .matcher(SqlScanner.code(sql))
-                .find();
     }
 
     void write(RowWriter out) {

@@ -3,11 +3,12 @@ package org.flotilladb.engine.internal.alter;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -63,15 +64,14 @@ public final class OnlineChanges {
             List<JobRecord> others;
             try (CatalogEdit edit =
                     new CatalogEdit(database, Math.max(1, (deadlineNs - System.nanoTime()) / 1_000_000L))) {
-                CatalogCopy catalog = new CatalogCopy(database.id(), edit.transaction());
                 state.newTable = reserveTable(database);
-                state.idsAbove = catalog.reserveIds();
+                state.idsAbove = new CatalogCopy(database.id(), edit.transaction()).reserveIds();
                 if (!plan(edit, state)) {
                     return false;
                 }
                 others = jobs.unfinished(edit.transaction(), JobKind.SCHEMA_CHANGE);
                 if (others.isEmpty()) {
-                    job = start(edit, catalog, state);
+                    job = start(edit, state);
                 }
             }
             if (job != null) {
@@ -103,7 +103,8 @@ public final class OnlineChanges {
             state.highestIndex = plan.writesRows()
                     ? 0
                     : plan.newIndexes().stream().mapToLong(Index::getId).max().orElse(0);
-            state.foreignKeys = plan.newForeignKeys();
+            state.references = plan.references();
+            state.parents = plan.parents();
             return true;
         } catch (SQLException e) {
             // The session runs the statement itself, and reports its error.
@@ -111,13 +112,10 @@ public final class OnlineChanges {
         }
     }
 
-    /** Commits the job. From then on, all writers of its table fill the change log. */
-    private LeasedJob start(CatalogEdit edit, CatalogCopy catalog, ChangeCheckpoint state) {
+    /** Commits the job. From then on, all writers of its tables fill the change logs. */
+    private LeasedJob start(CatalogEdit edit, ChangeCheckpoint state) {
         long id = jobs.reserveId(JobKind.SCHEMA_CHANGE);
-        if (state.sourceTable != 0) {
-            edit.fence(Set.of(state.sourceTable));
-            catalog.rowsWithJob(state.sourceTable, id).forEach(edit.transaction()::put);
-        }
+        edit.logChanges(state.loggedTables(), id);
         String sql = state.statement.sql().strip();
         String description = sql.substring(0, Math.min(sql.length(), MAX_DESCRIPTION_LENGTH));
         LeasedJob job = jobs.record(
@@ -138,8 +136,12 @@ public final class OnlineChanges {
 
     /** The job has its own thread, because the requests of a cancelled statement's thread fail. */
     private static CompletableFuture<SQLException> runInBackground(FlotillaDatabase database, LeasedJob job) {
-        return CompletableFuture.supplyAsync(() -> new SchemaJob(database, job).run(), work -> {
-            Thread thread = new Thread(null, work, "flotilla-job-" + job.id(), 0, false);
+        return onThread("flotilla-job-" + job.id(), () -> new SchemaJob(database, job).run());
+    }
+
+    private static <T> CompletableFuture<T> onThread(String name, Supplier<T> task) {
+        return CompletableFuture.supplyAsync(task, work -> {
+            Thread thread = new Thread(null, work, name, 0, false);
             thread.setDaemon(true);
             thread.start();
         });
@@ -155,13 +157,39 @@ public final class OnlineChanges {
             }
         } catch (RuntimeException e) {
             job.cancel();
-            if (!hasEnded(end, MAX_UNDO_NS) || end.join() != null) {
+            if ((!hasEnded(end, MAX_UNDO_NS) || end.join() != null) && recordCancellation(job.id())) {
                 throw e;
             }
+            return;
         }
         if (end.join() != null) {
             awaitOutcome(job.id(), end.join(), session);
         }
+    }
+
+    /** Keeps other processes from completing a job that this one has not undone. Returns false if the job has succeeded. */
+    private boolean recordCancellation(long id) {
+        try {
+            return onThread("flotilla-cancel-job-" + id, () -> {
+                        JobRecord before = jobs.cancelUnlessEnded(id);
+                        boolean isDone = before != null && before.state() == JobRecord.State.DONE;
+                        if (isDone) {
+                            database.keySpace().raiseCatalogEpoch();
+                        }
+                        return !isDone;
+                    })
+                    .join();
+        } catch (CompletionException e) {
+            throw unknownOutcome(id, e.getCause());
+        }
+    }
+
+    private static KeySpaceException unknownOutcome(long id, Throwable cause) {
+        return new KeySpaceException(
+                KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                "The statement runs as job " + id + ", whose outcome is unknown (" + cause.getMessage()
+                        + "). Any process that has the database open continues the job: see FLOTILLA.JOBS.",
+                cause);
     }
 
     private static boolean hasEnded(CompletableFuture<SQLException> end, long timeoutNs) {
@@ -195,11 +223,7 @@ public final class OnlineChanges {
             record = awaitEnd(id, session, () -> false);
             database.keySpace().raiseCatalogEpoch();
         } catch (KeySpaceException e) {
-            throw new KeySpaceException(
-                    KeySpaceException.Kind.UNKNOWN_OUTCOME,
-                    "The statement runs as job " + id + ", whose outcome is unknown (" + e.getMessage()
-                            + "). Any process that" + " has the database open continues the job: see FLOTILLA.JOBS.",
-                    e);
+            throw unknownOutcome(id, e);
         }
         if (record == null || record.error().equals(failure.getMessage())) {
             throw failure;
@@ -246,7 +270,9 @@ public final class OnlineChanges {
             ChangeCheckpoint state = ChangeCheckpoint.of(mirror.databaseId(), job.checkpoint());
             if (state != null && state.phase != ChangeCheckpoint.Phase.VALIDATE) {
                 prefixes.addAll(state.hiddenPrefixes);
-                prefixes.add(state.changeLog(job.id()).prefix());
+                state.loggedTables()
+                        .forEach(table ->
+                                prefixes.add(state.changeLog(table, job.id()).prefix()));
             }
         }
         return prefixes;

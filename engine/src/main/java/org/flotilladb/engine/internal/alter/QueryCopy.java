@@ -65,7 +65,7 @@ final class QueryCopy implements ResultTarget {
         plan.run().returnUnusedValues();
         batches.run((transaction, next, maxKeys) -> {
             next.sequences = plan.run().newSequences();
-            next.begin(ChangeCheckpoint.Phase.CATCH_UP);
+            next.endCopy();
         });
     }
 

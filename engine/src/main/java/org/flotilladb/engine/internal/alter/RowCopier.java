@@ -54,7 +54,7 @@ final class RowCopier {
         this.checkCanceled = job::checkRunning;
         boolean hasSource = plan.source() != null;
         this.sourceRows = hasSource ? CatalogKeys.rows(database.id(), state.sourceTable) : null;
-        this.changeLog = hasSource ? state.changeLog(job.id()) : null;
+        this.changeLog = hasSource ? state.changeLog(state.sourceTable, job.id()) : null;
     }
 
     /** Copies the rows of a batch that was read from the table. */
@@ -76,18 +76,16 @@ final class RowCopier {
         return new KeyBytes(sourceRows).addSigned(number).toBytes();
     }
 
-    /** Deletes entries of the change log, and replaces the copies of their rows by the present state. */
-    void copyAgain(KeyTransaction transaction, KeyBatch entries) {
+    /** Replaces the copies of the rows that entries of the change log name by their present state, and returns it. */
+    List<Row> copyAgain(KeyTransaction transaction, List<ChangeLog.Entry> entries) {
         Set<Long> changed = new TreeSet<>();
         List<Row> outdated = new ArrayList<>();
-        entries.forEach((key, value) -> {
-            ChangeLog.Entry entry = changeLog.parse(key, value);
+        for (ChangeLog.Entry entry : entries) {
             changed.add(entry.rowNumber());
             if (!plan.writesRows() && entry.oldRow().length > 0) {
                 outdated.add(decode(entry.rowNumber(), entry.oldRow()));
             }
-            transaction.delete(key);
-        });
+        }
         List<Long> numbers = List.copyOf(changed);
         if (plan.writesRows()) {
             outdated.addAll(read(
@@ -98,7 +96,9 @@ final class RowCopier {
         }
         // All old entries go first, because the rows may have exchanged unique values.
         remove(transaction, outdated);
-        add(transaction, read(transaction, numbers, this::sourceKey, this::convert));
+        List<Row> rows = read(transaction, numbers, this::sourceKey, this::convert);
+        add(transaction, rows);
+        return rows;
     }
 
     /** Returns those of the rows that exist. */
@@ -173,11 +173,16 @@ final class RowCopier {
         }
     }
 
+    /** Returns whether a row is in the change log, so that its copy may be outdated. */
+    boolean isLogged(KeyTransaction transaction, long number) {
+        byte[] logged = changeLog == null ? null : changeLog.prefix(number);
+        return logged != null
+                && transaction.scan(logged, KeyBytes.after(logged), false, 1).next();
+    }
+
     /** Returns whether a row has the value of its entry now. Only a row in the change log can have lost it. */
     private boolean stillOwns(KeyTransaction transaction, long number, UniqueEntry entry) {
-        byte[] logged = changeLog == null ? null : changeLog.prefix(number);
-        if (logged == null
-                || !transaction.scan(logged, KeyBytes.after(logged), false, 1).next()) {
+        if (!isLogged(transaction, number)) {
             return true;
         }
         byte[] value = transaction.get(sourceKey(number));

@@ -110,19 +110,46 @@ final class SchemaJob {
 
     private void advance() throws SQLException {
         job.checkRunning();
-        if (batches.state().phase != ChangeCheckpoint.Phase.VALIDATE) {
-            if (batches.state().sourceTable == 0) {
-                createTable();
-            } else {
-                changeTable();
-            }
-            if (batches.state().foreignKeys.isEmpty()) {
-                return;
-            }
-            batches.load();
+        if (batches.state().phase == ChangeCheckpoint.Phase.VALIDATE) {
+            validateForeignKeys();
+            job.finish();
+            return;
         }
-        validateForeignKeys();
-        job.finish();
+        if (!batches.state().foreignKeys.isEmpty()) {
+            logParents();
+        }
+        if (batches.state().sourceTable == 0 && batches.state().phase == ChangeCheckpoint.Phase.COPY) {
+            runQuery();
+        }
+        try (ChangePlan plan = batches.read(this::plan)) {
+            TableCopy copy = new TableCopy(database, plan, batches, job);
+            copy.copyRows();
+            copy.findParents();
+            if (plan.writesRows()) {
+                database.statistics().analyze(batches.state().newTable);
+            }
+            copy.catchUp();
+            switchCatalog(copy::finish);
+        }
+    }
+
+    /** Gives a job of an earlier release the change logs of its parents, so that it checks its foreign keys in time. */
+    private void logParents() throws SQLException {
+        try (CatalogEdit edit = new CatalogEdit(database, LOCK_TIMEOUT_MS);
+                ChangePlan plan = plan(edit.transaction())) {
+            ChangeCheckpoint next = batches.state().copy();
+            next.foreignKeys = List.of();
+            next.references = plan.references();
+            next.parents = plan.parents();
+            if (next.phase != ChangeCheckpoint.Phase.COPY) {
+                next.endCopy();
+            }
+            edit.logChanges(next.parents, job.id());
+            edit.lockJob(job.id());
+            job.save(edit.transaction(), next.toBytes());
+            edit.commit();
+        }
+        batches.load();
     }
 
     private void validateForeignKeys() throws SQLException {
@@ -142,30 +169,14 @@ final class SchemaJob {
         }
     }
 
-    private void changeTable() throws SQLException {
-        try (ChangePlan plan = batches.read(this::plan)) {
-            TableCopy copy = new TableCopy(database, plan, batches, job);
-            copy.copyRows();
-            if (plan.writesRows()) {
-                database.statistics().analyze(batches.state().newTable);
+    private void runQuery() throws SQLException {
+        beginQuery();
+        batches.read(snapshot -> {
+            try (ChangePlan plan = plan(snapshot)) {
+                new QueryCopy(database, plan, batches, job).run(snapshot);
+                return null;
             }
-            copy.catchUp();
-            switchCatalog(copy::finish);
-        }
-    }
-
-    private void createTable() throws SQLException {
-        if (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
-            beginQuery();
-            batches.read(snapshot -> {
-                try (ChangePlan plan = plan(snapshot)) {
-                    new QueryCopy(database, plan, batches, job).run(snapshot);
-                    return null;
-                }
-            });
-        }
-        database.statistics().analyze(batches.state().newTable);
-        switchCatalog(() -> {});
+        });
     }
 
     /** The snapshot of an earlier run is gone, so the query begins again with a new table. */
@@ -191,8 +202,11 @@ final class SchemaJob {
 
     /** Runs the statement on the present catalog. Throws unless the result fits the keys that the job has written. */
     private ChangePlan plan(KeyTransaction reader) throws SQLException {
-        ChangePlan plan = ChangePlan.of(database, reader, batches.state());
-        if (!plan.suitsJob() || !plan.layout().equals(batches.state().layout)) {
+        ChangeCheckpoint state = batches.state();
+        ChangePlan plan = ChangePlan.of(database, reader, state);
+        if (!plan.suitsJob()
+                || !plan.layout().equals(state.layout)
+                || (state.foreignKeys.isEmpty() && !plan.references().equals(state.references))) {
             plan.close();
             throw refused("another DDL statement has changed an object that it uses");
         }
@@ -215,32 +229,28 @@ final class SchemaJob {
             isCopied = source != 0 && plan.writesRows();
             Set<Long> tables = plan.run().fencedTables();
             tables.retainAll(plan.before().keySet());
-            if (source != 0) {
-                tables.add(source);
-            }
+            tables.addAll(batches.state().loggedTables());
             edit.fence(tables);
             lastPass.run();
             edit.lockJob(job.id());
-            ChangeCheckpoint next = batches.state().copy();
-            plan.run().continueSequences(next.sequences);
+            plan.run().continueSequences(batches.state().sequences);
             edit.adopt(plan.run(), plan.before(), plan.target().physicalId());
             if (plan.writesRows()) {
                 continueRowNumbers(edit.transaction(), plan.target());
-            } else {
-                edit.drop(next.changeLog(job.id()).prefix());
             }
-            next.foreignKeys = plan.newForeignKeys();
-            if (next.foreignKeys.isEmpty()) {
-                job.finish(edit.transaction());
-            } else {
-                next.begin(ChangeCheckpoint.Phase.VALIDATE);
-                job.save(edit.transaction(), next.toBytes());
-            }
+            // The log of a copied table is dropped with its other keys.
+            dropLogs(edit, isCopied ? batches.state().parents : batches.state().loggedTables());
+            job.finish(edit.transaction());
             edit.commit();
         }
         if (isCopied) {
             database.tableResources().forget(source);
         }
+    }
+
+    private void dropLogs(CatalogEdit edit, List<Long> tables) {
+        tables.forEach(
+                table -> edit.drop(batches.state().changeLog(table, job.id()).prefix()));
     }
 
     private void continueRowNumbers(KeyTransaction transaction, KeySpaceTable table) {
@@ -277,13 +287,8 @@ final class SchemaJob {
     }
 
     private void dropHiddenKeys(CatalogEdit edit, ChangeCheckpoint state) {
-        if (state.sourceTable != 0) {
-            edit.fence(Set.of(state.sourceTable));
-            new CatalogCopy(database.id(), edit.transaction())
-                    .rowsWithJob(state.sourceTable, 0)
-                    .forEach(edit.transaction()::put);
-            edit.drop(state.changeLog(job.id()).prefix());
-        }
+        edit.logChanges(state.loggedTables(), 0);
+        dropLogs(edit, state.loggedTables());
         state.hiddenPrefixes.forEach(edit::drop);
         edit.retireIndexId(state.highestIndex);
         database.lobs().dropTable(edit.transaction(), state.newTable);

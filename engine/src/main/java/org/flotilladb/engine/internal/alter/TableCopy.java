@@ -1,14 +1,21 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.result.Row;
 
-/** Brings the new rows or index entries up to date with a table that other sessions write. Used by the thread of the job. */
+/**
+ * Brings the new rows or index entries up to date with a table that other sessions write, and checks them against the new
+ * foreign keys, whose parents they write, too. Used by the thread of the job.
+ */
 final class TableCopy {
 
     /** Writers wait for the last pass, so the one before it must be this short. */
@@ -21,7 +28,6 @@ final class TableCopy {
     private final BatchRunner batches;
     private final LeasedJob job;
     private final RowCopier copier;
-    private final ChangeLog changeLog;
     private final byte[] sourceRows;
     private final String sql;
 
@@ -31,7 +37,6 @@ final class TableCopy {
         this.batches = batches;
         this.job = job;
         this.copier = new RowCopier(database, plan, state, job);
-        this.changeLog = state.changeLog(job.id());
         this.sourceRows = CatalogKeys.rows(database.id(), state.sourceTable);
         this.sql = state.statement.sql();
     }
@@ -48,9 +53,37 @@ final class TableCopy {
                 next.rowsDone += rows.size();
                 next.nextKey = rows.next();
                 if (rows.next() == null) {
+                    next.endCopy();
+                }
+            });
+        }
+    }
+
+    /** Checks all rows against the new foreign keys. Later changes of children and parents are in the change logs. */
+    void findParents() throws SQLException {
+        KeySpaceTable target = plan.target();
+        byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, target.rowsPrefix()));
+        long total = plan.source() == null ? 0 : plan.source().estimatedRows();
+        while (batches.state().phase == ChangeCheckpoint.Phase.FIND_PARENTS) {
+            job.progress("validating foreign keys", batches.state().rowsDone, total);
+            batches.runPaced((transaction, next, maxKeys) -> {
+                KeyBatch batch = KeyBatch.ofRows(
+                        transaction, next.nextKey.length == 0 ? target.rowsPrefix() : next.nextKey, end, maxKeys);
+                List<Row> rows = new ArrayList<>();
+                batch.forEach((key, value) -> rows.add(target.decode(plan.run().h2(), target.rowNumber(key), value)));
+                checkChildren(transaction, rows);
+                next.rowsDone += rows.size();
+                next.nextKey = batch.next();
+                if (batch.next() == null) {
                     next.begin(ChangeCheckpoint.Phase.CATCH_UP);
                 }
             });
+        }
+    }
+
+    private void checkChildren(KeyTransaction transaction, List<Row> rows) {
+        for (ForeignKeyCheck check : plan.newForeignKeys()) {
+            check.checkChildren(transaction, rows, number -> copier.isLogged(transaction, number));
         }
     }
 
@@ -62,7 +95,7 @@ final class TableCopy {
         next.sequences = plan.run().newSequences();
     }
 
-    /** Processes the change log until it is short. The job stops pausing if the log does not shrink quickly. */
+    /** Processes the change logs until they are short. The job stops pausing if they do not shrink quickly. */
     void catchUp() throws SQLException {
         boolean pauses = true;
         long before = Long.MAX_VALUE;
@@ -73,7 +106,7 @@ final class TableCopy {
         }
     }
 
-    /** Empties the change log of a fenced table. */
+    /** Empties the change logs of the fenced tables. */
     void finish() throws SQLException {
         pass("switching", false);
         plan.run().returnUnusedValues();
@@ -83,9 +116,17 @@ final class TableCopy {
         }
     }
 
-    /** Processes the entries that the change log has now, and returns their number. */
+    /** Processes the entries that the change logs have now, and returns their number. */
     private long pass(String phase, boolean pauses) throws SQLException {
         long doneBefore = batches.state().rowsDone;
+        for (long table : batches.state().loggedTables()) {
+            pass(table, phase, pauses);
+        }
+        return batches.state().rowsDone - doneBefore;
+    }
+
+    private void pass(long table, String phase, boolean pauses) throws SQLException {
+        ChangeLog changeLog = batches.state().changeLog(table, job.id());
         byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, changeLog.prefix()));
         byte[] from = changeLog.prefix();
         while (Arrays.compareUnsigned(from, end) < 0) {
@@ -98,7 +139,18 @@ final class TableCopy {
                         end,
                         maxKeys,
                         (key, value) -> changeLog.parse(key, value).rowBytes());
-                evaluate(transaction, next, () -> copier.copyAgain(transaction, entries));
+                List<ChangeLog.Entry> changes = new ArrayList<>();
+                entries.forEach((key, value) -> {
+                    changes.add(changeLog.parse(key, value));
+                    transaction.delete(key);
+                });
+                if (table == next.sourceTable) {
+                    evaluate(
+                            transaction,
+                            next,
+                            () -> checkChildren(transaction, copier.copyAgain(transaction, changes)));
+                }
+                checkFormerParents(transaction, table, changes);
                 next.rowsDone += entries.size();
                 next.nextKey = entries.next() == null ? end : entries.next();
             };
@@ -109,6 +161,17 @@ final class TableCopy {
             }
             from = batches.state().nextKey;
         }
-        return batches.state().rowsDone - doneBefore;
+    }
+
+    private void checkFormerParents(KeyTransaction transaction, long table, List<ChangeLog.Entry> changes) {
+        List<byte[]> oldRows = changes.stream()
+                .map(ChangeLog.Entry::oldRow)
+                .filter(row -> row.length > 0)
+                .toList();
+        for (ForeignKeyCheck check : plan.newForeignKeys()) {
+            if (check.parentTable() == table) {
+                check.checkFormerParents(transaction, oldRows, number -> copier.isLogged(transaction, number));
+            }
+        }
     }
 }

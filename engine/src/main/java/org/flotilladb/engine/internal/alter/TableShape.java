@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -19,6 +20,8 @@ import org.h2.value.TypeInfo;
  * What a job needs to know about a table before its statement. H2 changes the objects in place.
  *
  * @param indexes the id of each index with entries, by the prefix of its keys
+ * @param uniqueIndexes the unique ones among them, by the names of their columns. They still encode keys after H2 has
+ *     replaced the table with a copy
  */
 @SuppressWarnings("ArrayRecordComponent")
 record TableShape(
@@ -28,6 +31,7 @@ record TableShape(
         Set<String> nullable,
         int mainColumn,
         NavigableMap<byte[], Integer> indexes,
+        Map<Set<String>, EntryIndex> uniqueIndexes,
         Set<String> constraints,
         long estimatedRows) {
 
@@ -35,6 +39,15 @@ record TableShape(
         List<Column> columns = List.of(table.getColumns());
         NavigableMap<byte[], Integer> indexes = new TreeMap<>(Arrays::compareUnsigned);
         entryIndexes(table).forEach(index -> indexes.put(index.prefix(), index.getId()));
+        Map<Set<String>, EntryIndex> unique = new HashMap<>();
+        entryIndexes(table)
+                .filter(index -> index.getUniqueColumnCount() > 0)
+                .forEach(index -> unique.put(
+                        Stream.of(index.getColumns())
+                                .limit(index.getUniqueColumnCount())
+                                .map(Column::getName)
+                                .collect(Collectors.toSet()),
+                        index));
         return new TableShape(
                 table.physicalId(),
                 table.types(),
@@ -42,6 +55,7 @@ record TableShape(
                 columns.stream().filter(Column::isNullable).map(Column::getName).collect(Collectors.toSet()),
                 table.getMainIndexColumn(),
                 indexes,
+                unique,
                 ownConstraints(table).map(Constraint::getName).collect(Collectors.toSet()),
                 table.getRowCountApproximation(null));
     }

@@ -308,18 +308,28 @@ public final class JobRegistry {
 
     /** Cancels a job. A schema change ends when its owner has removed what it has written. */
     public void cancel(long id) {
+        JobRecord record = cancelUnlessEnded(id);
+        if (record == null || record.hasEnded()) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.REFUSED,
+                    (record == null ? "There is no job " + id : "Job " + id + " has ended")
+                            + ": FLOTILLA.JOBS lists the jobs and their states.");
+        }
+    }
+
+    /** Returns the record before the cancellation, or null if the job does not exist. */
+    public JobRecord cancelUnlessEnded(long id) {
+        JobRecord[] before = new JobRecord[1];
         store.write(transaction -> {
             JobRecord record = store.get(transaction, id);
-            if (record == null || record.hasEnded()) {
-                throw new KeySpaceException(
-                        KeySpaceException.Kind.REFUSED,
-                        (record == null ? "There is no job " + id : "Job " + id + " has ended")
-                                + ": FLOTILLA.JOBS lists the jobs and their states.");
+            before[0] = record;
+            if (record != null && !record.hasEnded()) {
+                store.put(
+                        transaction,
+                        record.is(JobKind.SCHEMA_CHANGE) ? record.cancelling() : record.ended(State.CANCELLED, ""));
             }
-            store.put(
-                    transaction,
-                    record.is(JobKind.SCHEMA_CHANGE) ? record.cancelling() : record.ended(State.CANCELLED, ""));
         });
+        return before[0];
     }
 
     /** Stops the jobs of this process, and waits a few seconds for their threads to release them. */

@@ -105,17 +105,28 @@ public final class ForeignKeyLocks {
      * @return null if no parent can have these values, for example because its type would round them
      */
     public static Row wantedParent(SessionLocal session, ConstraintReferential reference, Value[] values) {
+        Value[] converted = converted(session, values, reference.getRefColumns());
+        if (converted == null) {
+            return null;
+        }
         Row wanted = reference.getRefTable().getTemplateRow();
+        for (int i = 0; i < converted.length; i++) {
+            wanted.setValue(reference.getRefColumns()[i].column.getColumnId(), converted[i]);
+        }
+        return wanted;
+    }
+
+    /** Returns values in the types of some columns, or null if these columns cannot have equal values. */
+    public static Value[] converted(SessionLocal session, Value[] values, IndexColumn[] columns) {
+        Value[] converted = new Value[values.length];
         try {
             for (int i = 0; i < values.length; i++) {
-                Column column = reference.getRefColumns()[i].column;
-                Value converted = values[i].convertTo(column.getType(), session);
-                if (!session.areEqual(converted, values[i])) {
+                converted[i] = values[i].convertTo(columns[i].column.getType(), session);
+                if (!session.areEqual(converted[i], values[i])) {
                     return null;
                 }
-                wanted.setValue(column.getColumnId(), converted);
             }
-            return wanted;
+            return converted;
         } catch (DbException e) {
             return null;
         }
