@@ -1,5 +1,9 @@
 package org.flotilladb.engine.internal;
 
+import org.h2.engine.DbObject;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.codec.CatalogRow;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -489,6 +493,48 @@ class OnlineChangeTest {
         truncate.get();
         check(other, "SELECT COUNT(more) + COUNT(*) FROM t", "0");
         assertSound();
+    }
+
+    /** Commit 21339fb stops loading a catalog only at a domain that fails. Like H2, it has no functions for jobs. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void releaseWithoutJobsCannotLoadTheCatalogUntilTheJobEnds(boolean cancels) throws SQLException {
+        String definitions = withoutCounts(query(other, "SCRIPT NODATA"));
+        betweenBatches(commit -> {
+            if (commit == 2) {
+                String barrier = storedDomains().get(0);
+                assertTrue(assertThrows(SQLException.class, () -> onH2(barrier))
+                        .getMessage()
+                        .contains("upgrade the client"));
+                run(other, barrier, "CREATE TABLE more(id INT)", "DROP TABLE more");
+                assertEquals(List.of(barrier), storedDomains());
+                assertEquals(definitions, withoutCounts(query(sql.session(), "SCRIPT NODATA")));
+                if (cancels) {
+                    run(other, "CALL FLOTILLA_CANCEL_JOB(1)");
+                }
+            }
+        });
+        String statement = "ALTER TABLE t ADD COLUMN more INT";
+        if (cancels) {
+            assertEquals("57014", fails(owner, statement).getSQLState());
+        } else {
+            run(owner, statement);
+        }
+        assertEquals(List.of(), storedDomains());
+    }
+
+    private List<String> storedDomains() {
+        byte[] prefix = CatalogKeys.catalogRows(DATABASE);
+        return ((FlotillaDatabase) otherProcess).transactions().read(reader -> {
+            List<String> domains = new ArrayList<>();
+            for (KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0); rows.next(); ) {
+                CatalogRow row = new CatalogRow(rows.value());
+                if (row.type() == DbObject.DOMAIN) {
+                    domains.add(row.sql());
+                }
+            }
+            return domains;
+        });
     }
 
     @Test

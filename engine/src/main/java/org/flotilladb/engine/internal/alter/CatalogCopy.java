@@ -69,6 +69,7 @@ final class CatalogCopy {
     NavigableMap<byte[], byte[]> forDryRun(long tableNumber, long idsAbove) {
         NavigableMap<byte[], byte[]> copy = new TreeMap<>(keys);
         copy.putAll(changedTables(parameter -> new TableParameter(parameter.table(), 0)));
+        copy.remove(ReleaseBarrier.key(database));
         copy.remove(CatalogKeys.announcement(database));
         copy.put(CatalogKeys.nextTable(database), StoredNumber.toBytes(tableNumber));
         copy.put(CatalogKeys.droppedIndexes(database), StoredNumber.toBytes(idsAbove));

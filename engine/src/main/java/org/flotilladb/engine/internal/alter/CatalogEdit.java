@@ -54,6 +54,11 @@ final class CatalogEdit implements AutoCloseable {
     void logChanges(List<Long> tables, long job) {
         fence(tables);
         new CatalogCopy(database.id(), transaction).rowsWithJob(tables, job).forEach(transaction::put);
+        if (job == 0) {
+            transaction.delete(ReleaseBarrier.key(database.id()));
+        } else if (!tables.isEmpty()) {
+            transaction.put(ReleaseBarrier.key(database.id()), ReleaseBarrier.row());
+        }
     }
 
     /** Locks the record of a job. Later reads see everything that is committed now. */

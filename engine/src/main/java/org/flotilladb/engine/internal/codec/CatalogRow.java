@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.codec;
 
+import org.h2.value.ValueInteger;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueVarchar;
@@ -17,6 +18,13 @@ public final class CatalogRow {
 
     public CatalogRow(byte[] stored) {
         this.values = RowCodec.decode(stored, COLUMNS, null, null);
+    }
+
+    /** Encodes a new row. */
+    public static byte[] encode(int id, int type, String sql) {
+        return RowCodec.encode(new Value[] {
+            ValueInteger.get(id), ValueInteger.get(0), ValueInteger.get(type), ValueVarchar.get(sql)
+        });
     }
 
     /** Returns a constant of {@link org.h2.engine.DbObject}. */

@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.codec;
 
 /**
  * The parameter of the table engine, which the catalog stores with each table. A release without change logs cannot
- * parse the parameter of a table that a job changes. So it cannot load the catalog, and never writes an unlogged row.
+ * parse the parameter of a table that a job changes, so it never writes an unlogged row.
  *
  * @param table the number of the table in the key space
  * @param job the job that changes the table, or 0
