@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.alter;
 
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -68,15 +69,17 @@ final class CatalogCopy {
     NavigableMap<byte[], byte[]> forDryRun(long tableNumber, long idsAbove) {
         NavigableMap<byte[], byte[]> copy = new TreeMap<>(keys);
         copy.putAll(changedTables(parameter -> new TableParameter(parameter.table(), 0)));
+        copy.remove(ReleaseBarrier.key(database));
         copy.remove(CatalogKeys.announcement(database));
         copy.put(CatalogKeys.nextTable(database), StoredNumber.toBytes(tableNumber));
         copy.put(CatalogKeys.droppedIndexes(database), StoredNumber.toBytes(idsAbove));
         return copy;
     }
 
-    /** Returns the catalog rows that make the writers of a table fill the change log of a job; with 0, end that. */
-    Map<byte[], byte[]> rowsWithJob(long table, long job) {
-        return changedTables(parameter -> parameter.table() == table ? new TableParameter(table, job) : parameter);
+    /** Returns the catalog rows that make the writers of some tables fill the change logs of a job; with 0, end that. */
+    Map<byte[], byte[]> rowsWithJob(Collection<Long> tables, long job) {
+        return changedTables(parameter ->
+                tables.contains(parameter.table()) ? new TableParameter(parameter.table(), job) : parameter);
     }
 
     private Map<byte[], byte[]> changedTables(UnaryOperator<TableParameter> change) {
