@@ -77,6 +77,17 @@ final class RandomValues {
     private final Random random;
     private final CastDataProvider provider;
 
+    /** String.compareToIgnoreCase skips the first of two high surrogates, so such malformed texts have no consistent order. */
+    private static String withoutDoubledHighSurrogates(String text) {
+        StringBuilder result = new StringBuilder(text);
+        for (int i = result.length() - 1; i > 0; i--) {
+            if (Character.isHighSurrogate(result.charAt(i)) && Character.isHighSurrogate(result.charAt(i - 1))) {
+                result.deleteCharAt(i - 1);
+            }
+        }
+        return result.toString();
+    }
+
     RandomValues(long seed, CastDataProvider provider) {
         this.random = new Random(seed);
         this.provider = provider;
@@ -119,7 +130,7 @@ final class RandomValues {
             case Value.DOUBLE -> ValueDouble.get(floating());
             case Value.VARCHAR -> ValueVarchar.get(text());
             case Value.CHAR -> ValueChar.get(text().stripTrailing());
-            case Value.VARCHAR_IGNORECASE -> ValueVarcharIgnoreCase.get(text());
+            case Value.VARCHAR_IGNORECASE -> ValueVarcharIgnoreCase.get(withoutDoubledHighSurrogates(text()));
             case Value.CLOB -> ValueClob.createSmall(text().getBytes(StandardCharsets.UTF_8));
             case Value.BLOB -> ValueBlob.createSmall(bytes());
             case Value.BINARY -> ValueBinary.get(bytes());
