@@ -15,7 +15,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import javax.sql.ConnectionEvent;
 import javax.sql.ConnectionEventListener;
 import javax.sql.ConnectionPoolDataSource;
@@ -79,14 +81,18 @@ class ConnectionPoolsTest {
         bySource.setDataSourceClassName(FlotillaDataSource.class.getName());
         bySource.addDataSourceProperty("url", URL);
         for (HikariConfig config : List.of(byUrl, bySource)) {
+            // A larger pool would fill itself in the background.
+            config.setMaximumPoolSize(1);
+            Set<Connection> physical = new HashSet<>();
             try (HikariDataSource pool = new HikariDataSource(config)) {
                 for (int i = 0; i < 10; i++) {
                     try (Connection connection = pool.getConnection()) {
                         assertEquals(1, one(connection));
+                        physical.add(connection.unwrap(Connection.class));
                     }
                 }
-                assertEquals(1, pool.getHikariPoolMXBean().getTotalConnections());
             }
+            assertEquals(1, physical.size());
         }
     }
 
