@@ -3,6 +3,7 @@ package org.flotilladb.engine;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.sql.Statement;
 import java.util.Optional;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.h2.api.ErrorCode;
@@ -33,6 +34,12 @@ public interface SqlSession extends AutoCloseable {
      * @param work the work on H2's connection; may be called more than once
      */
     <T> T execute(String sql, SqlWork<T> work) throws SQLException;
+
+    /** Like {@link #execute}, for work that only prepares the statement on the newest catalog. */
+    <T> T prepare(String sql, SqlWork<T> work) throws SQLException;
+
+    /** Called within the work, before each execution of a prepared statement of H2. Keeps the types of its result when plans change. */
+    void refreshPlan(Statement h2) throws SQLException;
 
     /**
      * Runs many executions of one statement together, with few requests. They read at the same timestamp and, outside a

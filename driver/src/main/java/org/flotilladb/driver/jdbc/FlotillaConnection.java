@@ -101,6 +101,12 @@ public final class FlotillaConnection implements Connection {
                 by, timeoutSeconds, networkTimeoutMs, this::networkTimedOut, () -> open.execute(sql, work));
     }
 
+    /** Runs work that prepares a statement. */
+    <T> T prepare(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
+        SqlSession open = session();
+        return statements.run(by, 0, networkTimeoutMs, this::networkTimedOut, () -> open.prepare(sql, work));
+    }
+
     /** Runs many executions of a statement together. Returns empty if they must run one by one. */
     <T> Optional<T> executeTogether(Object by, String sql, int timeoutSeconds, SqlSession.SqlWork<T> items)
             throws SQLException {
@@ -241,7 +247,6 @@ public final class FlotillaConnection implements Connection {
     }
 
     private CallableStatement call(String sql, int type, int concurrency) throws SQLException {
-        UnsupportedStatements.check(sql);
         String text = BackupStatements.forH2(sql);
         return PreparedCall.of(this, text, h2 -> h2.prepareCall(text, type, concurrency));
     }

@@ -60,7 +60,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         super(connection, maker);
         this.sql = sql;
         Arrays.fill(values, UNSET);
-        run(sql, h2 -> h2);
+        prepare(sql);
     }
 
     @Override
@@ -143,25 +143,25 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
 
     @Override
     public ResultSet executeQuery() throws SQLException {
-        return runChecked(sql, h2 -> UpdatableRows.wrap(own(h2).executeQuery(), h2, this));
+        return runChecked(sql, h2 -> UpdatableRows.wrap(planned(h2).executeQuery(), h2, this));
     }
 
     @Override
     public int executeUpdate() throws SQLException {
         batchKeys = null;
-        return runChecked(sql, h2 -> own(h2).executeUpdate());
+        return runChecked(sql, h2 -> planned(h2).executeUpdate());
     }
 
     @Override
     public long executeLargeUpdate() throws SQLException {
         batchKeys = null;
-        return runChecked(sql, h2 -> own(h2).executeLargeUpdate());
+        return runChecked(sql, h2 -> planned(h2).executeLargeUpdate());
     }
 
     @Override
     public boolean execute() throws SQLException {
         batchKeys = null;
-        return runChecked(sql, h2 -> own(h2).execute());
+        return runChecked(sql, h2 -> planned(h2).execute());
     }
 
     @Override
@@ -228,11 +228,11 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         return counts;
     }
 
-    private static long execute(PreparedStatement statement, Object[] row, GeneratedKeys keys) throws SQLException {
+    private long execute(PreparedStatement statement, Object[] row, GeneratedKeys keys) throws SQLException {
         // A parameter that this row does not set must not keep the value of the previous row.
         statement.clearParameters();
         replay(statement, row, row.length);
-        if (statement.execute()) {
+        if (planned(statement).execute()) {
             throw new SQLException("A query is not allowed in a batch.", "90002", 90002);
         }
         long updated = statement.getLargeUpdateCount();

@@ -1,6 +1,7 @@
 package org.flotilladb.driver.jdbc;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -94,12 +95,20 @@ class FlotillaStatement implements Statement {
             return result;
         }
         String text = BackupStatements.forH2(CsvCalls.forH2(sql));
-        return run(text, h2 -> work.run(h2, text));
+        UnsupportedStatements.check(text);
+        return runChecked(text, h2 -> work.run(h2, text));
     }
 
-    final <T> T run(String sql, Work<T> work) throws SQLException {
+    /** Prepares the statement of H2. */
+    final Statement prepare(String sql) throws SQLException {
         UnsupportedStatements.check(sql);
-        return runChecked(sql, work);
+        return connection.prepare(this, sql, this::on);
+    }
+
+    /** Returns a prepared statement of H2 that is about to be executed. */
+    final PreparedStatement planned(Statement h2) throws SQLException {
+        connection.session().refreshPlan(h2);
+        return (PreparedStatement) h2;
     }
 
     /** Runs a text that was already checked. */

@@ -29,7 +29,7 @@ final class PreparedCall extends FlotillaStatement {
 
     static CallableStatement of(FlotillaConnection connection, String sql, Maker maker) throws SQLException {
         PreparedCall call = new PreparedCall(connection, sql, maker);
-        Statement first = call.runChecked(sql, h2 -> h2);
+        Statement first = call.prepare(sql);
         return (CallableStatement) Proxy.newProxyInstance(
                 FlotillaConnection.class.getClassLoader(),
                 new Class<?>[] {CallableStatement.class},
@@ -58,7 +58,7 @@ final class PreparedCall extends FlotillaStatement {
             default -> {}
         }
         if (name.startsWith("execute")) {
-            return runChecked(sql, h2 -> ReflectiveProxy.invoke(h2, method, arguments));
+            return runChecked(sql, h2 -> ReflectiveProxy.invoke(planned(h2), method, arguments));
         }
         Object result = ReflectiveProxy.invoke(h2(), method, arguments);
         if (name.startsWith("set")) {

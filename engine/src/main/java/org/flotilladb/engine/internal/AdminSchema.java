@@ -12,7 +12,7 @@ import org.flotilladb.engine.internal.admin.RebuildFunction;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.check.CheckFunctions;
-import org.flotilladb.engine.internal.h2.StatementTraits;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
@@ -67,7 +67,7 @@ final class AdminSchema extends Schema {
         super(
                 database,
                 SCHEMA_ID,
-                database.sysIdentifier(StatementTraits.FUNCTION_SCHEMA),
+                FunctionPath.schemaName(database),
                 database.getMainSchema().getOwner(),
                 true);
         setTemporary(true);

@@ -15,7 +15,9 @@ public enum RemoteReadReason {
     LOCKING("the query locks or writes rows"),
     FUNCTION("the query calls a function that is not deterministic or has effects"),
     SEQUENCE("the query uses a sequence"),
-    CATALOG_CHANGED("the catalog has changed");
+    CATALOG_CHANGED("the catalog has changed"),
+    LAZY_RESULT("the query runs lazily and has many rows"),
+    FAILED("the query has failed, and an outdated catalog may be the cause");
 
     private final String text;
 

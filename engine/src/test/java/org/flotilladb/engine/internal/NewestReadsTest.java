@@ -22,12 +22,14 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.memory.MemoryCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -39,6 +41,7 @@ class NewestReadsTest {
     private final List<String> asked = new ArrayList<>();
 
     private final List<SqlDatabase> databases = new ArrayList<>();
+    private final List<RemoteReadReason> counted = new ArrayList<>();
     private boolean hasLease = true;
     /** The number of reads of the newest versions that will fail. */
     private int refusals;
@@ -77,6 +80,7 @@ class NewestReadsTest {
     private KeySpace withReplica(KeySpace below) {
         return proxy(KeySpace.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "servesNewest" -> true;
+            case "countRemoteQuery" -> counted.add((RemoteReadReason) arguments[0]);
             case "begin" -> withReplica(below.begin((TransactionMode) arguments[0]));
             default -> call(below, method, arguments);
         });
@@ -94,11 +98,14 @@ class NewestReadsTest {
                     return hasLease;
                 }
                 case "beginStatement" -> newest[0] = false;
+                case "describeReads" -> {
+                    return newest[0] ? "newest" : "timestamp";
+                }
                 case "start" -> asked.add("timestamp");
                 case "get", "getAll", "scan" -> {
                     if (newest[0] && refusals > 0) {
                         refusals--;
-                        throw new KeySpaceException(KeySpaceException.Kind.READ_AGAIN, "refused by the test");
+                        throw new KeySpaceException(RemoteReadReason.ROW_LOCKED);
                     }
                 }
                 default -> {
@@ -137,7 +144,7 @@ class NewestReadsTest {
 
     @Test
     void queryIsRetriedAtTimestampIfNewestVersionsAreInsufficient() throws SQLException {
-        refusals = 1;
+        refusals = 2;
         check(session, "SELECT SUM(V) FROM T", "30");
         assertEquals("newest", asked.get(0));
         assertTrue(asked.contains("timestamp"), asked::toString);
@@ -147,7 +154,7 @@ class NewestReadsTest {
     void retriedQueryKeepsWritesOfItsTransaction() throws SQLException {
         session.setAutoCommit(false);
         run(session, "UPDATE T SET V = 100 WHERE ID = 1");
-        refusals = 1;
+        refusals = 2;
         check(session, "SELECT SUM(V) FROM T", "120");
         session.commit();
         check(elsewhere, "SELECT SUM(V) FROM T", "120");
@@ -178,12 +185,90 @@ class NewestReadsTest {
         assertEquals("42S02", fails(session, "SELECT COUNT(*) FROM U").getSQLState());
     }
 
-    @Test
-    void queryInDatabaseWithUserFunctionsReadsAtTimestamp() throws SQLException {
-        run(session, "CREATE ALIAS TWICE FOR 'java.lang.Math.abs(int)'");
+    private void createObjects() throws SQLException {
+        run(
+                session,
+                "ALTER TABLE T ADD (UPDATED_AT INT, SHARES INT, NEXTVAL_ INT, \"FLOTILLA_X\" INT)",
+                "CREATE SEQUENCE S",
+                "CREATE ALIAS PURE DETERMINISTIC FOR 'java.lang.Math.abs(int)'",
+                "CREATE ALIAS IMPURE FOR 'java.lang.Math.abs(int)'",
+                "CREATE VIEW PLAIN AS SELECT ID, PURE(V) AS V FROM T",
+                "CREATE VIEW CALLS AS SELECT ID, IMPURE(V) AS V FROM T",
+                "CREATE VIEW TAKES AS SELECT NEXT VALUE FOR S AS N FROM T",
+                "SET @A = 1");
+        check(session, "SELECT V FROM T WHERE ID = 1", "10");
         asked.clear();
-        check(session, "SELECT TWICE(V) FROM T WHERE ID = 1", "10");
+        counted.clear();
+    }
+
+    @Test
+    void queryThatOnlyReadsIsLocalWhateverItsText() throws SQLException {
+        createObjects();
+        for (String lazy : List.of("FALSE", "TRUE")) {
+            run(session, "SET LAZY_QUERY_EXECUTION " + lazy);
+            asked.clear();
+            for (String sql : List.of(
+                    "SELECT V FROM T WHERE ID = 1 AND UPDATED_AT IS NULL AND SHARES IS NULL AND FLOTILLA_X IS NULL",
+                    "SELECT V FROM T WHERE ID = 1 AND 'a@b; FOR UPDATE' <> 'NEXT VALUE FOR S'",
+                    "/* create; */ SELECT V FROM T WHERE ID = 1; -- drop",
+                    "WITH C AS (SELECT * FROM T) SELECT V FROM C WHERE ID = @A",
+                    "((SELECT V FROM T WHERE ID = 1) UNION (SELECT V FROM T WHERE V = 10))",
+                    "SELECT {fn ABS(V)} FROM PLAIN WHERE ID = 1 AND RAND() < 1",
+                    "CALL (SELECT MIN(V) FROM T)")) {
+                check(session, sql, "10");
+                assertFalse(asked.contains("timestamp"), sql);
+            }
+        }
+        assertEquals(List.of(), counted);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "SELECT IMPURE(V) FROM T | FUNCTION",
+                "SELECT * FROM CALLS | FUNCTION",
+                "SELECT * FROM T, (VALUES (SELECT IMPURE(MAX(V)) FROM T)) | FUNCTION",
+                "SELECT * FROM T ORDER BY ID FETCH FIRST IMPURE(1) ROWS ONLY | FUNCTION",
+                "SELECT @A := V FROM T | FUNCTION",
+                "SELECT * FROM TAKES | SEQUENCE",
+                "SELECT * FROM T WHERE ID IN (SELECT ID FROM T FOR UPDATE) | LOCKING"
+            })
+    void queryThatIsNotLocalIsCountedAndExplained(String sql, RemoteReadReason reason) throws SQLException {
+        createObjects();
+        String plan = query(session, "EXPLAIN ANALYZE " + sql);
+        assertTrue(plan.contains("not local, because " + reason.text()), plan);
+        run(session, sql);
+        assertEquals(List.of(reason, reason), counted);
         assertFalse(asked.contains("newest"), asked::toString);
+    }
+
+    @Test
+    void largeLazyResultIsReadAtTimestamp() throws SQLException {
+        run(session, "SET LAZY_QUERY_EXECUTION TRUE");
+        for (int rows : new int[] {4200, 4300, 9000}) {
+            counted.clear();
+            String result = query(session, "SELECT V FROM T, SYSTEM_RANGE(1, " + rows + ") WHERE ID = 1");
+            assertEquals(rows, result.split("10", -1).length - 1);
+            assertTrue(rows < 4300 || counted.equals(List.of(RemoteReadReason.LAZY_RESULT)), counted::toString);
+        }
+    }
+
+    @Test
+    void queryWhoseFirstAttemptMeetsWriteStaysLocal() throws SQLException {
+        refusals = 1;
+        check(session, "SELECT SUM(V) FROM T", "30");
+        assertEquals(List.of("newest", "newest"), asked);
+    }
+
+    @Test
+    void functionThatHidesRefusedReadDoesNotChangeResult() throws SQLException {
+        run(session, "CREATE ALIAS TRY_TO DETERMINISTIC FOR '" + NestedStatementsTest.class.getName() + ".tryTo'");
+        refusals = 2;
+        check(
+                session,
+                "SELECT TRY_TO('SELECT * FROM T WHERE ID = ' || X) FROM SYSTEM_RANGE(1, 1) WHERE RAND() < 1",
+                "1");
     }
 
     @Test

@@ -1,9 +1,5 @@
 package org.flotilladb.engine.internal;
 
-import org.h2.engine.DbObject;
-import org.flotilladb.engine.keyspace.KeyCursor;
-import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.CatalogRow;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -36,10 +32,14 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.internal.alter.StoredJobs;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.memory.MemoryKeySpace;
 import org.h2.api.ErrorCode;
+import org.h2.engine.DbObject;
 import org.h2.message.DbException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

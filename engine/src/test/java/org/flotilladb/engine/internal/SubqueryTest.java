@@ -3,16 +3,23 @@ package org.flotilladb.engine.internal;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Map;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.memory.CountingKeySpace;
 import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** H2 reuses the result of a subquery within a statement, but not between statements. */
 class SubqueryTest {
@@ -36,6 +43,26 @@ class SubqueryTest {
     @AfterEach
     void close() {
         fixture.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "INSERT INTO u SELECT id + 10, n FROM t WHERE n < (SELECT SUM(n) FROM t)",
+                "INSERT INTO u SELECT id + 10, n FROM t WHERE id + 10 NOT IN (SELECT id FROM u)",
+                "INSERT INTO u SELECT t.id + 10, d.n FROM t LEFT JOIN (SELECT SUM(n) AS n FROM u) d ON TRUE",
+                "MERGE INTO u USING t ON u.id = t.id WHEN NOT MATCHED THEN INSERT VALUES (t.id, (SELECT SUM(n) FROM u))"
+            })
+    void writeRunsUncorrelatedSubqueryOnce(String sql) throws SQLException {
+        run(session, "INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(11, 100)");
+        CountingKeySpace counting = new CountingKeySpace(fixture.cluster.process());
+        try (SqlDatabase database = SqlDatabases.open(counting, "main", Map.of())) {
+            SqlSession counted = fixture.session(database);
+            counting.take();
+            run(counted, sql);
+            Map<String, Integer> requests = counting.take();
+            assertTrue(requests.get("scan") < 10, requests::toString);
+        }
     }
 
     @Test

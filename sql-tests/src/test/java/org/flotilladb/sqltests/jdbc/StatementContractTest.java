@@ -60,6 +60,22 @@ class StatementContractTest {
         assertEquals(List.of("b", "c"), values("SELECT v FROM t ORDER BY v"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ANALYZE", "COMMENT ON TABLE t IS 'x'", "SET @a = 1"})
+    void preparedStatementKeepsItsTypesWhenItIsPlannedAgain(String cause) throws SQLException {
+        statement.execute("INSERT INTO t VALUES (10, 'a')");
+        try (PreparedStatement half = connection.prepareStatement("SELECT id * ? FROM t")) {
+            half.setBigDecimal(1, new BigDecimal("0.5"));
+            for (int i = 0; i < 3; i++) {
+                try (ResultSet rows = half.executeQuery()) {
+                    rows.next();
+                    assertEquals(10L, rows.getObject(1));
+                }
+                statement.execute(cause);
+            }
+        }
+    }
+
     @Test
     void generatedKeysHaveColumnTypes() throws SQLException {
         statement.execute("CREATE TABLE dated (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, v INT,"

@@ -16,17 +16,18 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.DdlObserver;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
-import org.flotilladb.engine.internal.sequence.SequenceRequest;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
+import org.flotilladb.engine.internal.statement.SequenceRequest;
+import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
+import org.h2.schema.Sequence;
 
 /**
  * The database on a {@link ScratchKeySpace}, with a session of the job's user. H2 runs DDL statements here, checks the
@@ -43,6 +44,9 @@ final class DryRun implements AutoCloseable {
 
     /** The keys of the sequences that the statements have created, restarted or dropped. */
     private final TreeSet<byte[]> ownSequences = new TreeSet<>(Arrays::compareUnsigned);
+
+    /** The ids of the sequences from which the expressions of the statements take values. */
+    private final Set<Integer> namedSequences = new TreeSet<>();
 
     /** @param reader reads the catalog */
     DryRun(FlotillaDatabase real, KeyTransaction reader, ChangeCheckpoint state) throws SQLException {
@@ -116,6 +120,12 @@ final class DryRun implements AutoCloseable {
 
     /** Runs a DDL statement on empty tables. */
     void execute(String sql) throws SQLException {
+        SequenceRequest named = session.execute(
+                        null, connection -> StatementAnalyzer.describe((JdbcConnection) connection, sql))
+                .sequences();
+        if (named != null) {
+            named.sequences().forEach(sequence -> namedSequences.add(sequence.getId()));
+        }
         CatalogMirror.of(h2()).setObserver(watcher);
         session.execute(sql, connection -> {
             try (Statement statement = connection.createStatement()) {
@@ -140,18 +150,19 @@ final class DryRun implements AutoCloseable {
      * Runs work that evaluates expressions or queries with {@link #h2}. The work runs once.
      *
      * @param reader reads the rows of all tables
-     * @param sql the text that may name sequences
      */
-    <T> T evaluate(KeyTransaction reader, String sql, SqlSession.SqlWork<T> work) throws SQLException {
+    <T> T evaluate(KeyTransaction reader, SqlSession.SqlWork<T> work) throws SQLException {
         Map<byte[], byte[]> sequences = catalog.withPrefix(CatalogKeys.sequences(databaseId));
         space.connect(reader, key -> sequences.containsKey(key) && !ownSequences.contains(key));
         try {
             return session.execute(null, connection -> {
                 SequenceBlocks blocks = CatalogMirror.of(h2()).sequences();
-                boolean takesValues = StatementTraits.of(sql).asksSequences();
-                try (SequenceTurns.Turn turn = takesValues
-                        ? blocks.turn(h2(), blocks.records().named(sql), SequenceRequest.Values.MANY)
-                        : null) {
+                List<Sequence> used = namedSequences.stream()
+                        .map(blocks::byId)
+                        .filter(Objects::nonNull)
+                        .toList();
+                try (SequenceTurns.Turn turn =
+                        used.isEmpty() ? null : blocks.turn(h2(), used, SequenceRequest.Values.MANY)) {
                     return work.run(connection);
                 } catch (SQLException e) {
                     // The session would run the work again after some SQLExceptions.

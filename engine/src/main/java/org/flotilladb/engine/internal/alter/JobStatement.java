@@ -6,11 +6,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.internal.h2.DdlKind;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.statement.StatementText;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
 import org.h2.mode.DefaultNullOrdering;
@@ -79,18 +78,13 @@ record JobStatement(
 
     /** Returns the query of CREATE TABLE AS, or null for another statement. */
     String query() {
-        return DdlKind.createsTable(sql) ? DdlKind.queryOfTable(withoutSemicolon()) : null;
+        return new StatementText(sql, Mode.getInstance(mode)).queryOfTable();
     }
 
     /** Returns the statement that changes only the catalog, if all tables are empty. */
     String definition() {
         String query = query();
         return query == null ? sql : sql.substring(0, sql.lastIndexOf(query)) + query + "\nWITH NO DATA";
-    }
-
-    private String withoutSemicolon() {
-        int end = SqlScanner.code(sql).indexOf(';');
-        return end < 0 ? sql : sql.substring(0, end);
     }
 
     void write(RowWriter out) {

@@ -6,6 +6,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.h2.QueryStreams;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -47,11 +49,11 @@ final class QueryCopy implements ResultTarget {
     /** @param snapshot has read the catalog of the plan */
     void run(KeyTransaction snapshot) throws SQLException {
         JobStatement statement = batches.state().statement;
-        // Lazy mode keeps the rows of views off the heap, but H2 would run a scalar subquery again for each row.
-        session.setLazyQueryExecution(!plan.run().watcher().hasSubquery());
+        // Lazy mode keeps the rows of views off the heap.
+        session.setLazyQueryExecution(true);
         job.interruptWith(session::cancel);
         try {
-            plan.run().evaluate(snapshot, statement.sql(), connection -> {
+            plan.run().evaluate(snapshot, connection -> {
                 runQuery(statement.query());
                 return null;
             });
@@ -71,14 +73,20 @@ final class QueryCopy implements ResultTarget {
 
     /** Receives the rows one by one, like H2's own CREATE TABLE AS. */
     private void runQuery(String sql) throws SQLException {
-        // H2 never reuses a subquery that it has met before the statement's first read, see SubqueryResults.
-        CatalogMirror.of(session).state(session).transaction(session);
         Query query = (Query) session.prepare(sql);
+        QueryStreams.prepare(query);
         session.startStatementWithinTransaction(null);
-        try (ResultInterface rest = query.query(0, this)) {
-            while (rest != null && rest.next()) {
-                addRow(rest.currentRow());
-            }
+        try {
+            RunningCommand.run(session, query, () -> {
+                // H2 never reuses a subquery that it has met before the statement's first read.
+                CatalogMirror.of(session).state(session).transaction(session);
+                try (ResultInterface rest = query.query(0, this)) {
+                    while (rest != null && rest.next()) {
+                        addRow(rest.currentRow());
+                    }
+                }
+                return null;
+            });
         } finally {
             session.endStatement();
         }

@@ -18,7 +18,6 @@ final class StatementWatcher implements DdlObserver {
     private final Set<Long> readTables = new TreeSet<>();
     private final List<TableFilter> copyFilters = new ArrayList<>();
     private KeySpaceTable firstLocked;
-    private boolean hasSubquery;
 
     StatementWatcher(boolean allowsMainColumn) {
         this.allowsMainColumn = allowsMainColumn;
@@ -38,10 +37,6 @@ final class StatementWatcher implements DdlObserver {
 
     @Override
     public void plans(TableFilter filter) {
-        hasSubquery = hasSubquery
-                || StackWalker.getInstance()
-                        .walk(frames ->
-                                frames.anyMatch(frame -> frame.getClassName().startsWith("org.h2.expression.")));
         readTables.add(((KeySpaceTable) filter.getTable()).physicalId());
         if (filter.getTable().equals(firstLocked) && !createdTables.isEmpty()) {
             copyFilters.add(filter);
@@ -56,11 +51,6 @@ final class StatementWatcher implements DdlObserver {
     /** Returns the number of the table that ALTER TABLE or CREATE INDEX names, or 0. H2 locks this table first. */
     long changedTable() {
         return firstLocked == null ? 0 : firstLocked.physicalId();
-    }
-
-    /** Returns whether an expression reads a table, also in a view. */
-    boolean hasSubquery() {
-        return hasSubquery;
     }
 
     Set<Long> createdTables() {

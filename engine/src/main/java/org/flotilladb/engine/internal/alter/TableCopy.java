@@ -29,7 +29,6 @@ final class TableCopy {
     private final LeasedJob job;
     private final RowCopier copier;
     private final byte[] sourceRows;
-    private final String sql;
 
     TableCopy(FlotillaDatabase database, ChangePlan plan, BatchRunner batches, LeasedJob job) {
         ChangeCheckpoint state = batches.state();
@@ -38,7 +37,6 @@ final class TableCopy {
         this.job = job;
         this.copier = new RowCopier(database, plan, state, job);
         this.sourceRows = CatalogKeys.rows(database.id(), state.sourceTable);
-        this.sql = state.statement.sql();
     }
 
     /** Copies the rows that exist now. Later ones are in the change log. */
@@ -88,7 +86,7 @@ final class TableCopy {
     }
 
     private void evaluate(KeyTransaction transaction, ChangeCheckpoint next, Runnable work) throws SQLException {
-        plan.run().evaluate(transaction, sql, connection -> {
+        plan.run().evaluate(transaction, connection -> {
             work.run();
             return null;
         });

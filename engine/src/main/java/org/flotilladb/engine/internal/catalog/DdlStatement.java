@@ -1,17 +1,13 @@
 package org.flotilladb.engine.internal.catalog;
 
 import java.sql.SQLException;
-import org.flotilladb.engine.SqlScanner;
-import org.flotilladb.engine.SqlText;
-import org.flotilladb.engine.internal.h2.DdlKind;
-import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.h2.StatementTraits;
-import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
+import org.flotilladb.engine.internal.statement.DdlKind;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
-import org.h2.table.TableView;
 
 /**
  * A DDL statement that runs, or runs again in another place. H2's tables ask it before they wait or change the catalog.
@@ -23,9 +19,7 @@ public final class DdlStatement {
     /** A statement that has to read or write more rows runs as a job. */
     public static final int MAX_WRITES = 10_000;
 
-    private final SessionLocal h2;
-    private final String sql;
-    private final DdlKind kind;
+    private StatementDescription description;
     private final WriterWait writerWait;
     /** Whether the statement has to change the catalog. */
     private boolean changes;
@@ -36,8 +30,8 @@ public final class DdlStatement {
     /** Whether the statement can be undone, to run again after other transactions. */
     private boolean repeatable;
 
-    /** Whether the statement could run as a job, and no attempt to do so was made. */
-    private boolean canBeJob;
+    /** Whether an attempt to run the statement as a job was made. */
+    private boolean hasTriedJob;
 
     private boolean hasLockedTable;
     private long insertedRows;
@@ -46,17 +40,17 @@ public final class DdlStatement {
     /** The job for which the statement waits before it runs again, or 0. */
     private long awaitedJob;
 
-    public DdlStatement(AutonomousTransactions transactions, SessionLocal h2, String sql) {
-        this.h2 = h2;
-        this.sql = sql;
-        boolean restarts = SqlText.contains(sql, "TRUNCATE") && h2.getMode().truncateTableRestartIdentity;
-        this.kind = DdlKind.of(sql, !h2.getLocalTempTables().isEmpty());
+    public DdlStatement(AutonomousTransactions transactions, SessionLocal h2, StatementDescription description) {
+        this.description = description;
         this.writerWait = new WriterWait(transactions, h2.getLockTimeout());
-        this.changes = restarts || (kind != DdlKind.LOCAL && kind != DdlKind.CONDITIONAL);
-        this.canBeJob = (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
-                && DdlKind.canBeJob(sql)
-                && h2.getLocalTempTables().stream().noneMatch(table -> SqlText.contains(sql, table.getName()))
-                && !viewsMayReadVariables(h2);
+        this.changes = kind() != DdlKind.LOCAL && kind() != DdlKind.CONDITIONAL;
+    }
+
+    /** Called with the description from the mirror on which the attempt runs. */
+    public void isDescribedBy(StatementDescription onMirror) {
+        if (onMirror.ddl() != null) {
+            description = onMirror;
+        }
     }
 
     /** Ends a statement before its first change, so that it can run again in another place. */
@@ -72,7 +66,12 @@ public final class DdlStatement {
     }
 
     public DdlKind kind() {
-        return kind;
+        return description.ddl();
+    }
+
+    /** Returns whether the statement may change a global temporary table, which only the shared mirror has. */
+    public boolean needsSharedMirror() {
+        return kind() == DdlKind.SHARED || description.usesGlobalTemporaries();
     }
 
     public WriterWait writerWait() {
@@ -107,7 +106,7 @@ public final class DdlStatement {
             needsPrivateMirror |= rerouted.needsPrivateMirror;
         }
         // A table that counts as small may exceed a low MAX_TRANSACTION_BYTES.
-        wantsJob |= canBeJob && repeatable && SqlErrorConverter.kind(e) == KeySpaceException.Kind.TOO_LARGE;
+        wantsJob |= canBeJob() && SqlErrorConverter.kind(e) == KeySpaceException.Kind.TOO_LARGE;
         return rerouted != null || wantsJob;
     }
 
@@ -118,7 +117,7 @@ public final class DdlStatement {
      * @return whether the statement continues without the lock, because it changes nothing that the catalog holds
      */
     public boolean needsNoLock() {
-        if (kind == DdlKind.LOCAL || H2CallContext.looksForTable()) {
+        if (kind() == DdlKind.LOCAL) {
             return true;
         }
         throw rerouted(false);
@@ -134,7 +133,7 @@ public final class DdlStatement {
      * column.
      */
     public boolean looksForColumn() {
-        return !changes && DdlKind.addsColumnIfMissing(sql);
+        return !changes && description.has(Trait.ADDS_COLUMN_IF_MISSING);
     }
 
     /** Called before the first change of the catalog. */
@@ -150,7 +149,7 @@ public final class DdlStatement {
      * Returns whether the statement ends with the commit of its change, so that other sessions can use its mirror then.
      */
     public boolean endsWithCommit() {
-        return kind != DdlKind.SCRIPT;
+        return kind() != DdlKind.SCRIPT;
     }
 
     /** Returns whether the statement can still leave the shared mirror. */
@@ -180,33 +179,23 @@ public final class DdlStatement {
     public boolean takeChanceForJob() {
         boolean isFirst = !hasLockedTable;
         hasLockedTable = true;
-        return isFirst && canBeJob && repeatable && !DdlKind.createsTable(sql);
+        return isFirst && canBeJob() && !description.has(Trait.CREATES_TABLE);
     }
 
     /** Called for each row that the statement inserts. Ends a CREATE TABLE AS with many rows. */
     public void rowInserted() {
 
+        // A statement with values of sequences goes on while it fits, because a job would take other values.
         if (++insertedRows == MAX_WRITES + 1
-                && canBeJob
-                && repeatable
-                && DdlKind.createsTable(sql)
-                && canBeginAgain()) {
+                && canBeJob()
+                && description.has(Trait.CREATES_TABLE)
+                && description.sequences() == null) {
             throw continueAsJob();
         }
     }
 
-    /** Otherwise the statement goes on while it fits: it would lose values of sequences, or views on temporary tables. */
-    private boolean canBeginAgain() {
-        return !StatementTraits.of(sql).asksSequences()
-                && TemporaryTableCopier.global(h2.getDatabase()).isEmpty();
-    }
-
-    /** A job does not have the variables of the session. */
-    private static boolean viewsMayReadVariables(SessionLocal h2) {
-        return h2.getVariableNames().length > 0
-                && h2.getDatabase().getAllTablesAndViews().stream()
-                        .anyMatch(table -> table instanceof TableView view
-                                && SqlScanner.code(view.getQuerySQL()).contains("@"));
+    private boolean canBeJob() {
+        return repeatable && !hasTriedJob && description.has(Trait.CAN_BE_JOB);
     }
 
     /** Returns what the caller throws to continue the statement as a job. */
@@ -219,7 +208,7 @@ public final class DdlStatement {
     public boolean takeWishForJob() {
         boolean wanted = wantsJob;
         wantsJob = false;
-        canBeJob &= !wanted;
+        hasTriedJob |= wanted;
         return wanted;
     }
 

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.catalog;
 
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 
 /**
  * How the current statement of a session reads the newest versions, without a timestamp. The first table that the
@@ -42,6 +43,16 @@ public final class NewestReadState {
 
     public boolean isAllowed() {
         return readMode != ReadMode.TIMESTAMP;
+    }
+
+    /** Returns whether the last statement has begun to read the newest versions. */
+    public boolean hasRead() {
+        return hasRead;
+    }
+
+    /** Returns whether another process has served its reads. */
+    public boolean isRemote() {
+        return remoteReader != null;
     }
 
     public void awaitTable() {
@@ -87,7 +98,7 @@ public final class NewestReadState {
         }
         hasRead = table != 0 && transaction.readNewest(prefix, steady);
         if (!hasRead) {
-            throw new KeySpaceException(KeySpaceException.Kind.READ_AGAIN, "no replica here can serve the rows now");
+            throw new KeySpaceException(table == 0 ? RemoteReadReason.CATALOG_CHANGED : transaction.whyNotNewest());
         }
         if (!catalogVersion.isNewest(transaction)) {
             throw new KeySpaceException(

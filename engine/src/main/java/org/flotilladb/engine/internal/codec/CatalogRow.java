@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.codec;
 
-import org.h2.value.ValueInteger;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
+import org.h2.value.ValueInteger;
 import org.h2.value.ValueVarchar;
 
 /** A stored row of H2's catalog table, for code that reads the catalog without a mirror. Immutable. */
@@ -22,9 +22,8 @@ public final class CatalogRow {
 
     /** Encodes a new row. */
     public static byte[] encode(int id, int type, String sql) {
-        return RowCodec.encode(new Value[] {
-            ValueInteger.get(id), ValueInteger.get(0), ValueInteger.get(type), ValueVarchar.get(sql)
-        });
+        return RowCodec.encode(
+                new Value[] {ValueInteger.get(id), ValueInteger.get(0), ValueInteger.get(type), ValueVarchar.get(sql)});
     }
 
     /** Returns a constant of {@link org.h2.engine.DbObject}. */

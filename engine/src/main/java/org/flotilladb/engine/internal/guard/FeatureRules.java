@@ -4,7 +4,8 @@ import static org.flotilladb.engine.internal.guard.KnownFeatures.OBJECT_MODIFIER
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.guard.SqlTokens.Token;
+import org.flotilladb.engine.internal.statement.SqlTokens;
+import org.flotilladb.engine.internal.statement.SqlTokens.Token;
 import org.h2.command.dml.SetTypes;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
@@ -69,7 +70,7 @@ final class FeatureRules {
             case "CREATE", "DECLARE" -> refusedObject(statement, mode);
             case "EXECUTE" -> hasWord(statement, 1, "IMMEDIATE") ? refusal("EXECUTE IMMEDIATE") : null;
             case "PREPARE" -> {
-                int as = indexOutsideParentheses(statement, "AS", 1);
+                int as = SqlTokens.indexOutsideParentheses(statement, "AS", 1);
                 yield as < 0 ? null : refusedStatement(statement.subList(as + 1, statement.size()), mode);
             }
             case "SCRIPT" -> statement.stream().anyMatch(token -> token.is("TO")) ? refusal("SCRIPT TO") : null;
@@ -117,24 +118,12 @@ final class FeatureRules {
         while (hasWord(statement, name + 1, ".")) {
             name += 2;
         }
-        int engine = indexOutsideParentheses(statement, "ENGINE", name + 1);
-        int query = indexOutsideParentheses(statement, "AS", name + 1);
+        int engine = SqlTokens.indexOutsideParentheses(statement, "ENGINE", name + 1);
+        int query = SqlTokens.indexOutsideParentheses(statement, "AS", name + 1);
         return engine >= 0
                 && (query < 0 || engine < query)
                 && engine + 1 < statement.size()
                 && !statement.get(engine + 1).text().equals(TABLE_ENGINE);
-    }
-
-    private static int indexOutsideParentheses(List<Token> statement, String word, int from) {
-        int depth = 0;
-        for (int i = from; i < statement.size(); i++) {
-            Token token = statement.get(i);
-            depth += token.is("(") ? 1 : token.is(")") ? -1 : 0;
-            if (depth == 0 && token.is(word)) {
-                return i;
-            }
-        }
-        return -1;
     }
 
     /** A name before a parenthesis may also be that of a table, a type or a function of the user, which are allowed. */

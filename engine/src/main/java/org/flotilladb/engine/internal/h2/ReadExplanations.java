@@ -2,8 +2,8 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.IdentityHashMap;
 import java.util.Map;
-import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.h2.table.Table;
 
 /**
@@ -11,27 +11,28 @@ import org.h2.table.Table;
  * the indexes for the text of the plan on the thread that has run the statement, and passes no session.
  */
 public final class ReadExplanations {
-    private static final String EXPLAIN = "EXPLAIN";
     private static final ThreadLocal<Map<Table, String>> EXPLAINED = new ThreadLocal<>();
     private static final ThreadLocal<Map<Table, String>> PUSHED_DOWN = new ThreadLocal<>();
 
+    private static final ThreadLocal<String> REFUSAL = new ThreadLocal<>();
+
     private ReadExplanations() {}
 
-    public static boolean areAsked(String sql) {
-        return sql != null
-                && SqlText.contains(sql.substring(0, Math.min(sql.length(), 2 * EXPLAIN.length())), EXPLAIN)
-                && SqlText.contains(sql, "ANALYZE");
-    }
-
-    /** Called before this thread runs an EXPLAIN ANALYZE. */
-    public static void begin() {
+    /**
+     * Called before this thread runs an EXPLAIN ANALYZE.
+     *
+     * @param refusal why a query does not read the newest versions, or null
+     */
+    public static void begin(RemoteReadReason refusal) {
         EXPLAINED.set(new IdentityHashMap<>());
         PUSHED_DOWN.set(new IdentityHashMap<>());
+        REFUSAL.set(refusal == null ? "" : "; not local, because " + refusal.text());
     }
 
     public static void end() {
         EXPLAINED.remove();
         PUSHED_DOWN.remove();
+        REFUSAL.remove();
     }
 
     /** Called when the statement reads a table. */
@@ -40,7 +41,7 @@ public final class ReadExplanations {
         if (reads != null) {
             String read = transaction.describeReads(prefix);
             if (read != null) {
-                reads.put(table, read);
+                reads.put(table, read + REFUSAL.get());
             }
         }
     }

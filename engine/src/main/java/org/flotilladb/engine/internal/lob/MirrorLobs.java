@@ -3,7 +3,7 @@ package org.flotilladb.engine.internal.lob;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
-import java.lang.reflect.Field;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.Database;
 import org.h2.message.DbException;
 import org.h2.store.LobStorageInterface;
@@ -17,22 +17,11 @@ import org.h2.value.ValueLob;
  * Large LOBs are kept in temporary files; small ones stay in H2's storage.
  */
 public final class MirrorLobs implements LobStorageInterface {
-    private static final Field FIELD = field();
 
     private final LobStorageInterface h2;
 
     private MirrorLobs(LobStorageInterface h2) {
         this.h2 = h2;
-    }
-
-    private static Field field() {
-        try {
-            Field field = Database.class.getDeclaredField("lobStorage");
-            field.setAccessible(true);
-            return field;
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            throw new IllegalStateException("Flotilla does not support this version of H2", e);
-        }
     }
 
     /** H2 has no setting for the storage, so this method writes the field. */
@@ -41,11 +30,7 @@ public final class MirrorLobs implements LobStorageInterface {
         if (known instanceof MirrorLobs) {
             return;
         }
-        try {
-            FIELD.set(database, new MirrorLobs(known));
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException("H2's LOB storage cannot be replaced", e);
-        }
+        H2Fields.LOB_STORAGE.set(database, new MirrorLobs(known));
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.CatalogLoadListener;
-import org.flotilladb.engine.internal.h2.OutOfMemoryListener;
+import org.flotilladb.engine.internal.h2.CommandListener;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
 import org.flotilladb.engine.internal.sequence.ColumnSequences;
@@ -38,7 +38,7 @@ public final class CatalogMirror extends MirrorContext {
     private final FlotillaDatabase owner;
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
-    private final OutOfMemoryListener outOfMemory = new OutOfMemoryListener();
+    private final CommandListener commands = new CommandListener();
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;
@@ -66,7 +66,7 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
             MirrorLobs.install(mirror.database());
-            mirror.database().setEventListener(mirror.outOfMemory);
+            mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());
             mirror.textIndexes().verify(mirror.keeperSession);
             mirror.catalogVersion().checkUnchanged();
@@ -167,7 +167,7 @@ public final class CatalogMirror extends MirrorContext {
 
     /** Returns whether H2 has closed its database because the heap was full. */
     public boolean closedByOutOfMemory() {
-        return closedByH2() && outOfMemory.outOfMemory();
+        return closedByH2() && commands.outOfMemory();
     }
 
     public GlobalTemporaryTables temporaries() {

@@ -4,7 +4,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
@@ -36,19 +35,6 @@ public final class GlobalTemporaryTables {
     /** Returns whether such tables exist. */
     boolean hasTables() {
         return hasCreated && !TemporaryTableCopier.global(mirror.database()).isEmpty();
-    }
-
-    /** Returns whether the text of a statement may name such a table. */
-    public boolean mayName(String sql) {
-        if (!hasCreated || sql == null) {
-            return false;
-        }
-        for (Table table : TemporaryTableCopier.global(mirror.database())) {
-            if (SqlText.contains(sql, table.getName())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -122,7 +123,7 @@ final class ExpressionCompiler {
             return comparison((Integer) H2Fields.COMPARE_TYPE.get(expression), first, operands.get(1));
         }
         if (expression instanceof ConditionAndOr || expression instanceof ConditionAndOrN) {
-            H2Fields field = expression instanceof ConditionAndOr ? H2Fields.AND_OR_TYPE : H2Fields.AND_OR_N_TYPE;
+            H2Fields field = expression instanceof ConditionAndOr ? H2Fields.AND_OR_TYPE : H2Fields.AND_OR_TYPE;
             boolean isAnd = (Integer) field.get(expression) == ConditionAndOr.AND;
             return RowExpression.of(isAnd ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
         }
@@ -130,14 +131,14 @@ final class ExpressionCompiler {
             return not(first);
         }
         if (expression instanceof NullPredicate) {
-            return notIf(H2Fields.PREDICATE_NOT.isSet(expression), condition(Operator.IS_NULL, first));
+            return notIf(H2Fields.IS_NEGATED.isSet(expression), condition(Operator.IS_NULL, first));
         }
         if (expression instanceof BooleanTest) {
             require(first.isCondition(), "a test of a value that is no condition");
             Boolean tested = (Boolean) H2Fields.TESTED_BOOLEAN.get(expression);
             RowExpression value =
                     RowExpression.constant(tested == null ? ValueNull.INSTANCE : ValueBoolean.get(tested));
-            return notIf(H2Fields.PREDICATE_NOT.isSet(expression), condition(Operator.NOT_DISTINCT, first, value));
+            return notIf(H2Fields.IS_NEGATED.isSet(expression), condition(Operator.NOT_DISTINCT, first, value));
         }
         if (expression instanceof BetweenPredicate) {
             require(!H2Fields.BETWEEN_SYMMETRIC.isSet(expression), "BETWEEN SYMMETRIC");
@@ -145,9 +146,9 @@ final class ExpressionCompiler {
                     Operator.OR,
                     condition(Operator.LESS, first, operands.get(1)),
                     condition(Operator.LESS, operands.get(2), first));
-            return notIf(!H2Fields.BETWEEN_NOT.isSet(expression), outside);
+            return notIf(!H2Fields.IS_NEGATED.isSet(expression), outside);
         }
-        return notIf(H2Fields.IN_NOT.isSet(expression), RowExpression.of(Operator.IN, Value.BOOLEAN, operands));
+        return notIf(H2Fields.IS_NEGATED.isSet(expression), RowExpression.of(Operator.IN, Value.BOOLEAN, operands));
     }
 
     private static RowExpression comparison(int type, RowExpression left, RowExpression right) {

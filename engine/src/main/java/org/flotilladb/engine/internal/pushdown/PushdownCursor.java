@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
 import java.util.ArrayList;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
@@ -28,8 +29,8 @@ public final class PushdownCursor extends IndexCursor {
 
     /** Called while H2 plans a statement, possibly several times. */
     public static void install(TableFilter filter) {
-        if (filter.getIndex() == null && !(H2Fields.FILTER_CURSOR.get(filter) instanceof PushdownCursor)) {
-            H2Fields.FILTER_CURSOR.set(filter, new PushdownCursor(filter));
+        if (filter.getIndex() == null && !(H2Fields.CURSOR.get(filter) instanceof PushdownCursor)) {
+            H2Fields.CURSOR.set(filter, new PushdownCursor(filter));
         }
     }
 
@@ -46,7 +47,7 @@ public final class PushdownCursor extends IndexCursor {
         if (!isOneRange) {
             // For IN, H2 would first continue the cursor of an execution that has ended early, and return its rows
             // twice.
-            H2Fields.OPEN_CURSOR.set(this, null);
+            H2Fields.CURSOR.set(this, null);
         }
         // The parameters of a lazy query may change while its rows are read.
         if (index == null || session.isLazyQueryExecution() || !isOneRange || !QueryCompiler.isFirstTable(filter)) {

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.function.Supplier;
-import org.flotilladb.engine.internal.sequence.SequenceRequest.Values;
+import org.flotilladb.engine.internal.statement.SequenceRequest.Values;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowSequences;
 import org.h2.engine.DbObject;

@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.sequence;
 
-import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.WeakHashMap;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
@@ -13,19 +13,8 @@ import org.h2.value.Value;
  * Stateless.
  */
 public final class CurrentValues {
-    private static final Field FIELD = field();
 
     private CurrentValues() {}
-
-    private static Field field() {
-        try {
-            Field field = SessionLocal.class.getDeclaredField("currentValueFor");
-            field.setAccessible(true);
-            return field;
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            throw new IllegalStateException("this version of H2 is not supported", e);
-        }
-    }
 
     /**
      * Called when a session moves to another mirror.
@@ -34,21 +23,17 @@ public final class CurrentValues {
      */
     @SuppressWarnings("unchecked")
     public static void copy(SessionLocal from, SessionLocal to, SequenceBlocks sequences) {
-        try {
-            Map<Sequence, Value> old = (Map<Sequence, Value>) FIELD.get(from);
-            if (old == null || old.isEmpty()) {
-                return;
-            }
-            WeakHashMap<Sequence, Value> copied = new WeakHashMap<>();
-            old.forEach((sequence, value) -> {
-                Sequence same = sequences.byId(sequence.getId());
-                if (same != null && same.getName().equals(sequence.getName())) {
-                    copied.put(same, value);
-                }
-            });
-            FIELD.set(to, copied);
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException(e);
+        Map<Sequence, Value> old = (Map<Sequence, Value>) H2Fields.CURRENT_SEQUENCE_VALUES.get(from);
+        if (old == null || old.isEmpty()) {
+            return;
         }
+        WeakHashMap<Sequence, Value> copied = new WeakHashMap<>();
+        old.forEach((sequence, value) -> {
+            Sequence same = sequences.byId(sequence.getId());
+            if (same != null && same.getName().equals(sequence.getName())) {
+                copied.put(same, value);
+            }
+        });
+        H2Fields.CURRENT_SEQUENCE_VALUES.set(to, copied);
     }
 }

@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.h2.StatementTraits;
+import org.flotilladb.engine.internal.statement.SequenceRequest;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
@@ -78,7 +78,7 @@ public final class SequenceBlocks {
     }
 
     /** Returns the sequence with an id, or null. */
-    synchronized Sequence byId(int id) {
+    public synchronized Sequence byId(int id) {
         return find(id);
     }
 
@@ -495,7 +495,7 @@ public final class SequenceBlocks {
         SchemaChange definition = mirror.state(session).definition();
         // H2 takes values for the rows of a new table, and does not report each of them.
         boolean filled = definition != null && creating.get(id) == definition;
-        if (StatementTraits.restartsNow() || (unknown && (filled || H2CallContext.restartsSequences()))) {
+        if (H2CallContext.restartsSequences() || (unknown && (filled || H2CallContext.altersSequence()))) {
             created(session, id, sql);
         } else if (block != null && block.isBefore(position)) {
             positionMoved(session, id);

@@ -2,11 +2,8 @@ package org.flotilladb.engine.internal.sequence;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
-import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.schema.Schema;
@@ -34,24 +31,6 @@ public final class SequenceRecords {
             }
         }
         return all;
-    }
-
-    /**
-     * Returns the sequences from which a statement may take values: those that its text names, or all if the text may
-     * hide a name.
-     */
-    public Collection<Sequence> named(String sql) {
-        List<Sequence> all = sequences();
-        if (StatementTraits.hidesNames(sql)) {
-            return all;
-        }
-        List<Sequence> named = new ArrayList<>();
-        for (Sequence sequence : all) {
-            if (SqlText.contains(sql, sequence.getName().replace("\"", "\"\""))) {
-                named.add(sequence);
-            }
-        }
-        return named;
     }
 
     byte[] key(int id) {

@@ -14,7 +14,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.sequence.SequenceRequest.Values;
+import org.flotilladb.engine.internal.statement.SequenceRequest.Values;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;

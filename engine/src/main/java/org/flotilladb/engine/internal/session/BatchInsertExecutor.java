@@ -5,6 +5,7 @@ import java.sql.Savepoint;
 import java.util.Optional;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.session.StatementRunner.Batch;
 import org.h2.api.ErrorCode;
 
 /**
@@ -13,23 +14,18 @@ import org.h2.api.ErrorCode;
  */
 final class BatchInsertExecutor {
     private final FlotillaSession session;
-    private boolean ownsTransaction;
+    private final StatementRunner runner;
     /** Whether an item may have run. */
     private boolean begun;
 
     private long commits;
 
-    BatchInsertExecutor(FlotillaSession session) {
+    BatchInsertExecutor(FlotillaSession session, StatementRunner runner) {
         this.session = session;
-    }
-
-    /** Returns whether the current transaction contains only the items of this batch. */
-    boolean ownsTransaction() {
-        return ownsTransaction;
+        this.runner = runner;
     }
 
     <T> Optional<T> run(String sql, SqlWork<T> items) throws SQLException {
-        begun = false;
         SqlWork<T> checked = h2 -> {
             begun = true;
             commits = session.state().commits();
@@ -37,7 +33,12 @@ final class BatchInsertExecutor {
             session.state().checks().runPostponedOfBatch(session.h2Session());
             return result;
         };
-        return session.getAutoCommit() ? asTransaction(sql, checked) : withinTransaction(sql, checked);
+        runner.setBatch(session.getAutoCommit() ? Batch.AS_TRANSACTION : Batch.IN_TRANSACTION);
+        try {
+            return session.getAutoCommit() ? asTransaction(sql, checked) : withinTransaction(sql, checked);
+        } finally {
+            runner.setBatch(Batch.NONE);
+        }
     }
 
     /**
@@ -62,7 +63,6 @@ final class BatchInsertExecutor {
 
     private <T> Optional<T> asTransaction(String sql, SqlWork<T> items) throws SQLException {
         session.h2Session().setAutoCommit(false);
-        ownsTransaction = true;
         try {
             T result = session.execute(sql, items);
             session.commit();
@@ -77,7 +77,6 @@ final class BatchInsertExecutor {
             takeBackValues();
             return Optional.empty();
         } finally {
-            ownsTransaction = false;
             session.h2Session().setAutoCommit(true);
         }
     }

@@ -7,10 +7,11 @@ import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.WriterWait;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.h2.DdlKind;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.statement.DdlKind;
+import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -34,7 +35,7 @@ import org.h2.message.DbException;
  *   <li>If the statement needs the rows of a large table, it ends and continues as a job ({@link OnlineChanges}).
  * </ol>
  *
- * Scripts in an open transaction and changes of global temporary tables cannot leave the shared mirror. They wait at
+ * Computed statements in an open transaction and changes of global temporary tables cannot leave the shared mirror. They wait at
  * its {@link DdlGate}. One object serves all attempts of one statement. Used by the thread of the session.
  */
 final class DdlRoute {
@@ -43,7 +44,7 @@ final class DdlRoute {
     /** Short statements end within this time. A private mirror takes longer to build. */
     private static final long DRAIN_MS = 5;
 
-    private final FlotillaSession session;
+    private final MirrorConnection connection;
     private final FlotillaDatabase database;
     private final String sql;
     private final DdlStatement statement;
@@ -51,11 +52,11 @@ final class DdlRoute {
     /** Null until the statement meets or becomes a job. */
     private OnlineChanges changes;
 
-    DdlRoute(FlotillaSession session, FlotillaDatabase database, String sql) {
-        this.session = session;
-        this.database = database;
+    DdlRoute(MirrorConnection connection, String sql, StatementDescription description) {
+        this.connection = connection;
+        this.database = connection.mirror().owner();
         this.sql = sql;
-        this.statement = new DdlStatement(database.transactions(), session.h2Session(), sql);
+        this.statement = new DdlStatement(database.transactions(), connection.session(), description);
     }
 
     DdlStatement statement() {
@@ -73,11 +74,11 @@ final class DdlRoute {
         if (awaited == 0 && !isJob) {
             return false;
         }
-        if (awaited == 0 && session.isTransactionOpen()) {
+        if (awaited == 0 && connection.isTransactionOpen()) {
             // Only the last attempt has used this transaction, and it may hold the lock on the catalog.
-            session.rollback();
+            connection.rollback();
         }
-        SessionLocal h2 = session.h2Session();
+        SessionLocal h2 = connection.session();
         if (changes == null) {
             changes = new OnlineChanges(database, Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS));
         }
@@ -98,21 +99,20 @@ final class DdlRoute {
     DdlGate.Pass enter() throws SQLException {
         statement.attemptBegins();
         if (statement.onlyLooks()) {
-            return session.mirror().gate().enter(session.state().inTransaction(), session.h2Session()::checkCanceled);
+            return connection
+                    .mirror()
+                    .gate()
+                    .enter(connection.state().inTransaction(), connection.session()::checkCanceled);
         }
-        boolean open = session.isTransactionOpen();
+        boolean open = connection.isTransactionOpen();
         DdlKind kind = statement.kind();
-        boolean shared =
-                kind == DdlKind.SHARED || session.mirror().temporaries().mayName(sql);
-        if (shared || (open && kind == DdlKind.SCRIPT)) {
+        if (statement.needsSharedMirror() || (open && kind == DdlKind.SCRIPT)) {
             return define();
         }
         if (open) {
-            // H2 commits only if it can parse the statement.
-            session.h2Connection().prepareStatement(sql).close();
-            session.commit();
+            connection.commit();
         }
-        if (!session.mirrorConnection().canMove()) {
+        if (!connection.canMove()) {
             return define();
         }
         statement.writerWait().await();
@@ -121,7 +121,7 @@ final class DdlRoute {
         try {
             DdlGate.Pass pass = enterAlone(lock);
             if (lock != null) {
-                session.state().prepareDdl(lock);
+                connection.state().prepareDdl(lock);
                 statement.setRepeatable();
             }
             done = true;
@@ -134,30 +134,31 @@ final class DdlRoute {
     }
 
     private DdlGate.Pass define() throws SQLException {
-        SessionLocal h2 = session.h2Session();
-        return session.mirror().gate().define(h2.getLockTimeout(), h2::checkCanceled);
+        SessionLocal h2 = connection.session();
+        return connection.mirror().gate().define(h2.getLockTimeout(), h2::checkCanceled);
     }
 
     private DdlGate.Pass enterAlone(KeyTransaction lock) throws SQLException {
-        DdlGate.Pass pass =
-                statement.needsPrivateMirror() ? null : session.mirror().gate().tryDefine(DRAIN_MS);
+        DdlGate.Pass pass = statement.needsPrivateMirror()
+                ? null
+                : connection.mirror().gate().tryDefine(DRAIN_MS);
         if (pass != null) {
             statement.setMovable(lock != null);
             return pass;
         }
-        session.mirrorConnection().moveToPrivateMirror();
+        connection.moveToPrivateMirror();
         return define();
     }
 
     /** Locks the catalog, and moves the session to a mirror of its newest version. */
     private KeyTransaction lockCatalog() throws SQLException {
-        SessionLocal h2 = session.h2Session();
+        SessionLocal h2 = connection.session();
         KeyTransaction lock = database.keySpace().begin(TransactionModes.ofDdl(h2));
         boolean done = false;
         try {
             long timeoutMs = Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS);
             long version = StoredNumber.of(lock.lock(CatalogKeys.catalogVersion(database.id()), timeoutMs));
-            session.mirrorConnection().moveToVersion(version);
+            connection.moveToVersion(version);
             statement.writerWait().catalogIsAt(version);
             done = true;
             return lock;

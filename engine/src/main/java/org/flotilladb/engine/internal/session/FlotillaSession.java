@@ -13,19 +13,18 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
-import org.flotilladb.engine.internal.catalog.ConflictBackoff;
-import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.ErrorAdvice;
+import org.flotilladb.engine.internal.h2.PreparedPlans;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
-import org.flotilladb.engine.internal.h2.SizeAdvice;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.h2.SubqueryResults;
-import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
-import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.table.InsertChecks;
+import org.flotilladb.engine.internal.statement.StatementAnalyzer;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
@@ -36,13 +35,10 @@ import org.h2.message.DbException;
 import org.h2.util.Utils;
 
 /**
- * The session of a user. It runs each statement on the newest mirror of the catalog, and runs it again after a conflict
- * if nothing of it was committed. The driver calls it. Used by one thread at a time, except {@link #cancel}.
+ * The session of a user. The driver calls it, and it hands each statement to a {@link StatementLoop}.
+ * Used by one thread at a time, except {@link #cancel}.
  */
 public final class FlotillaSession implements SqlSession {
-    private static final int MAX_ATTEMPTS = 64;
-    private static final int MAX_STALE_ATTEMPTS = 20;
-
     private static final String PUSHDOWN_SETTING = "PUSHDOWN";
 
     private final FlotillaDatabase database;
@@ -50,14 +46,10 @@ public final class FlotillaSession implements SqlSession {
     private final Staleness staleness = new Staleness();
     private final MirrorConnection connection;
     private final StatementRunner runner;
-    private final BatchInsertExecutor together = new BatchInsertExecutor(this);
-    private final NewestReadExecutor newestReads = new NewestReadExecutor(this);
     /** The last text that {@link #checkFeatures} has allowed, or null. */
     private String allowedSql;
 
     private volatile boolean closed;
-    /** Whether a transaction was open after the last statement. */
-    private boolean inTransaction;
 
     public FlotillaSession(FlotillaDatabase database, String user, String passwordHash, Map<String, String> settings)
             throws SQLException {
@@ -75,16 +67,6 @@ public final class FlotillaSession implements SqlSession {
 
     FlotillaDatabase database() {
         return database;
-    }
-
-    /** Returns how old the rows may be that queries of this session read. */
-    Staleness staleness() {
-        return staleness;
-    }
-
-    /** Returns the connection with the current mirror. */
-    MirrorConnection mirrorConnection() {
-        return connection;
     }
 
     /** Returns the current session of H2. It changes when the session moves to another mirror. */
@@ -114,47 +96,65 @@ public final class FlotillaSession implements SqlSession {
         if (closed) {
             throw new SQLException("The connection is closed.", "08003", ErrorCode.OBJECT_CLOSED);
         }
-        if (!isClosedByH2()) {
-            return;
-        }
-        boolean lost = inTransaction;
-        inTransaction = false;
-        runner.transactionEnded();
-        connection.reconnect();
-        if (lost) {
-            throw new SQLException(
-                    "The transaction was rolled back because another session has shut down the database: run it again.",
-                    "40001",
-                    ErrorCode.DEADLOCK_1);
-        }
+        connection.reconnectIfClosed();
     }
 
     // ---- statements -------------------------------------------------------------------------------------------------
 
     @Override
     public <T> T execute(String sql, SqlWork<T> work) throws SQLException {
-        boolean explains = ReadExplanations.areAsked(sql);
-        if (explains) {
-            ReadExplanations.begin();
-        }
-        SubqueryResults outer = SubqueryResults.enter();
+        return run(sql, work, false);
+    }
+
+    @Override
+    public <T> T prepare(String sql, SqlWork<T> work) throws SQLException {
+        return run(sql, work, true);
+    }
+
+    private <T> T run(String sql, SqlWork<T> work, boolean onlyPrepares) throws SQLException {
+        StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, work, onlyPrepares);
+        RunningCommand call = RunningCommand.beginCall();
+        boolean isScript = false;
         try {
-            T result = run(sql, work);
-            // The driver prepares a statement by work that returns it.
-            if (!(result instanceof Statement)) {
-                audit(sql, "");
+            StatementDescription statement = describe(sql, loop);
+            isScript = !onlyPrepares && (statement.kind() == Kind.PARTS || statement.kind() == Kind.SCRIPT_FILE);
+            T result = isScript ? runScript(sql, statement, work) : loop.run();
+            if (!onlyPrepares) {
+                audit(sql, loop.description(), "");
             }
             return result;
         } catch (SQLException e) {
-            audit(sql, String.valueOf(e.getSQLState()));
+            StatementDescription statement =
+                    loop.description() != null ? loop.description() : StatementAnalyzer.unparsed(h2Session(), sql);
+            audit(sql, statement, String.valueOf(e.getSQLState()));
+            if (isScript) {
+                // The statement that has failed has added its advice.
+                throw e;
+            }
             awaitJobAfter(e);
-            throw ErrorAdvice.with(SizeAdvice.with(e, sql), h2Session());
+            throw ErrorAdvice.with(SizeAdvice.with(e, statement), h2Session());
         } finally {
-            SubqueryResults.resume(outer);
-            if (explains) {
+            call.end();
+            connection.statements().statementEnds();
+            if (loop.description() != null && loop.description().has(Trait.EXPLAINS_EXECUTION)) {
                 ReadExplanations.end();
             }
         }
+    }
+
+    private StatementDescription describe(String sql, StatementLoop<?> loop) throws SQLException {
+        checkOpen();
+        checkFeatures(sql);
+        database.statistics().used();
+        return loop.describe();
+    }
+
+    private <T> T runScript(String sql, StatementDescription script, SqlWork<T> work) throws SQLException {
+        if (script.has(Trait.PREPARES_COMMIT)) {
+            throw SqlErrorConverter.twoPhaseCommit();
+        }
+        ScriptExecutor executor = new ScriptExecutor(this);
+        return script.kind() == Kind.PARTS ? executor.runParts(script.parts(), work) : executor.runFile(sql, work);
     }
 
     /** Lets a transaction that a job has rejected fail only once. */
@@ -165,8 +165,8 @@ public final class FlotillaSession implements SqlSession {
         }
     }
 
-    private void audit(String sql, String sqlState) {
-        if (database.keySpace().isProtected() && !closed && runner.traits(sql).defines()) {
+    private void audit(String sql, StatementDescription statement, String sqlState) {
+        if (statement.has(Trait.AUDITED) && database.keySpace().isProtected() && !closed) {
             database.keySpace().audit(database.name(), user, sql, sqlState);
         }
     }
@@ -179,258 +179,24 @@ public final class FlotillaSession implements SqlSession {
         }
     }
 
-    private <T> T run(String sql, SqlWork<T> work) throws SQLException {
-        checkOpen();
-        checkFeatures(sql);
-        database.statistics().used();
-        SubqueryResults.forget(h2Session().getLocalTempTables());
-        if (mirror().temporaries().mayName(sql)) {
-            SubqueryResults.forget(TemporaryTableCopier.global(mirror().database()));
+    @Override
+    public <T> Optional<T> executeTogether(String sql, SqlWork<T> items) throws SQLException {
+        // The present mirror may not know the table yet.
+        StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, h2 -> null, true);
+        if (describe(sql, loop).kind() == Kind.INVALID) {
+            loop.run();
         }
-        NewestReadExecutor.Done<T> done = newestReads.run(sql, work);
-        if (done != null) {
-            return done.result();
-        }
-        if (runner.traits(sql).preparesCommit()) {
-            throw SqlErrorConverter.twoPhaseCommit();
-        }
-        DdlRoute route = runner.traits(sql).defines() ? new DdlRoute(this, database, sql) : null;
-        for (int number = 1; ; number++) {
-            if (route != null && route.runsAsJob()) {
-                return work.run(CompletedStatement.on(h2Connection()));
-            }
-            Attempt attempt = new Attempt(number, h2Session().getAutoCommit(), state());
-            attempt.pass = enterGate(route);
-            try {
-                enterNewestMirror(attempt, route);
-                attempt.begins(state());
-                runner.allowPostponedChecks(
-                        attempt.state, sql, attempt.single && number == 1, together.ownsTransaction());
-                T result = runner.run(sql, work);
-                attempt.state.statementEnds(h2Session(), true);
-                if (runner.traits(sql).namesStatement()) {
-                    connection.namedStatements().ran(sql);
-                }
-                if (attempt.pass.defines() && isClosedByH2()) {
-                    throw SqlErrorConverter.shutDown();
-                }
-                return result;
-            } catch (SQLException e) {
-                prepareNextAttempt(e, attempt, route);
-            } catch (KeySpaceException e) {
-                throw surfaced(SqlErrorConverter.convert(e).getSQLException(), attempt);
-            } catch (DbException e) {
-                throw surfaced(e.getSQLException(), attempt);
-            } catch (OutOfMemoryError e) {
-                throw surfaced(DbException.convert(e).getSQLException(), attempt);
-            } finally {
-                state().checks().forget();
-                state().dropPrepared();
-                state().pass().passes(null, null);
-                inTransaction = isClosedByH2() ? inTransaction : isTransactionOpen();
-                if (route != null) {
-                    database.publish(mirror());
-                }
-                attempt.pass.leave();
-            }
-        }
-    }
-
-    /** One attempt to run a statement. */
-    private static final class Attempt {
-        private final int number;
-        /** Whether the transaction ends with the statement. */
-        private final boolean single;
-
-        private SessionState state;
-        private long commits;
-        /** Whether the transaction had no writes before the statement. */
-        private boolean alone;
-        /** Whether no transaction was open before the statement. */
-        private boolean first;
-
-        private DdlGate.Pass pass;
-
-        Attempt(int number, boolean single, SessionState state) {
-            this.number = number;
-            this.single = single;
-            this.state = state;
-            this.commits = state.commits();
-        }
-
-        /** Called when the session is on the mirror where the statement runs. */
-        void begins(SessionState onMirror) {
-            state = onMirror;
-            commits = state.commits();
-            alone = !state.hasWrites();
-            first = !state.inTransaction();
-        }
-
-        boolean hasCommitted() {
-            return state.commits() != commits;
-        }
-    }
-
-    /**
-     * Moves to the newest mirror if no transaction is open. A DDL statement may run there, so the session passes its
-     * gate, too.
-     */
-    private void enterNewestMirror(Attempt attempt, DdlRoute route) throws SQLException {
-        CatalogMirror entered = mirror();
-        statementBegins();
-        while (mirror() != entered) {
-            state().dropPrepared();
-            attempt.pass.leave();
-            attempt.pass = enterGate(route);
-            entered = mirror();
-            statementBegins();
-        }
-    }
-
-    /** Returns if the statement can run again after an error. Otherwise throws the error for the user. */
-    private void prepareNextAttempt(SQLException e, Attempt attempt, DdlRoute route) throws SQLException {
-        SessionState state = attempt.state;
-        if (isClosedByH2()) {
-            inTransaction = false;
-            boolean undone = !attempt.hasCommitted();
-            state.abandon();
-            if (SqlErrorConverter.isOutOfMemory(e) || (attempt.pass.defines() && mirror().closedByOutOfMemory())) {
-                throw SqlErrorConverter.outOfMemory(undone, e);
-            }
-            // No other statement runs next to a DDL statement. So the DDL statement itself has shut H2 down.
-            throw attempt.pass.defines()
-                    ? SqlErrorConverter.shutDown()
-                    : SqlErrorConverter.closedUnderStatement(undone, e);
-        }
-        state().statementEnds(h2Session(), false);
-        if (route != null && route.statement().continuesAfter(e)) {
-            return;
-        }
-        if (!attempt.single
-                && attempt.alone
-                && state.inTransaction()
-                && SqlErrorConverter.kind(e) == KeySpaceException.Kind.STALE_SCHEMA
-                && !h2Session().hasPendingTransaction()
-                && (attempt.first || TransactionModes.readsCommitted(h2Session()))) {
-            // The transaction has only read, and needs no snapshot. It can begin again with the newer catalog.
-            h2Connection().rollback();
-        }
-        // The statement can run again only if nothing of it was committed or is left in a transaction.
-        boolean undone = attempt.alone && !state.inTransaction() && !attempt.hasCommitted();
-        if (!undone || !canRunAgain(e, attempt.single, attempt.number)) {
-            throw surfaced(e, attempt);
-        }
-        state.given().takeBack();
-        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
-            state.locks().contended();
-        }
-        ConflictBackoff.pause(attempt.number);
-    }
-
-    /**
-     * Returns the error for the user. If the heap was exhausted, rolls back the transaction, because H2 may have undone
-     * only a part of the statement.
-     */
-    private SQLException surfaced(SQLException e, Attempt attempt) {
-        if (!SqlErrorConverter.isOutOfMemory(e)) {
-            return SqlErrorConverter.surfaced(e);
-        }
-        SQLException surfaced = SqlErrorConverter.outOfMemory(!attempt.hasCommitted(), e);
-        try {
-            rollback();
-        } catch (SQLException | DbException | KeySpaceException failure) {
-            surfaced.addSuppressed(failure);
-        }
-        return surfaced;
-    }
-
-    /**
-     * Passes the gate of a mirror.
-     *
-     * @param route selects the mirror for a DDL statement; null for other statements, which run on the current mirror
-     */
-    DdlGate.Pass enterGate(DdlRoute route) throws SQLException {
-        try {
-            DdlGate.Pass pass = route != null
-                    ? route.enter()
-                    : mirror().gate().enter(state().inTransaction(), h2Session()::checkCanceled);
-            state().pass().passes(pass, route == null ? null : route.statement());
-            return pass;
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
-        }
-    }
-
-    /** Takes a timestamp, and moves to the mirror that fits it, unless a transaction is open. */
-    private void statementBegins() throws SQLException {
-        SessionState state = state();
-        state.statementBegins();
-        if (state.inTransaction()) {
-            return;
-        }
-        state.prepare(h2Session());
-        if (!state.current() && connection.canMove()) {
-            state.dropPrepared();
-            connection.moveToNewest();
-            state = state();
-            state.statementBegins();
-            state.prepare(h2Session());
-        }
-    }
-
-    private boolean canRunAgain(SQLException e, boolean single, int attempt) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        if (kind == KeySpaceException.Kind.STALE_SCHEMA) {
-            return attempt < MAX_STALE_ATTEMPTS;
-        }
-        if (kind == KeySpaceException.Kind.CONFLICT) {
-            return single && attempt < MAX_ATTEMPTS;
-        }
-        return attempt == 1 && SqlErrorConverter.missesObject(e) && hasNewerCatalog();
-    }
-
-    /** Returns whether the catalog has changed and this process has received no newer epoch so far. */
-    private boolean hasNewerCatalog() {
-        try {
-            long epochBefore = database.keySpace().catalogEpoch(true);
-            return !database.transactions()
-                    .read(reader -> mirror().catalogVersion().isCurrent(reader, epochBefore));
-        } catch (KeySpaceException e) {
-            return false;
-        }
-    }
-
-    /**
-     * Called when H2 has closed its database under a query without changes, for example because the heap was full.
-     *
-     * @return what the caller throws
-     */
-    SQLException closedUnderQuery(SQLException e) {
-        inTransaction = false;
-        state().abandon();
-        return SqlErrorConverter.isOutOfMemory(e)
-                ? SqlErrorConverter.outOfMemory(true, e)
-                : SqlErrorConverter.closedUnderStatement(true, e);
-    }
-
-    /** Called after a query without changes. */
-    void queryEnds(DdlGate.Pass pass) {
-        state().pass().passes(null, null);
-        inTransaction = isClosedByH2() ? inTransaction : isTransactionOpen();
-        pass.leave();
+        return loop.description().has(Trait.ONLY_INSERTS)
+                ? new BatchInsertExecutor(this, runner).run(sql, items)
+                : Optional.empty();
     }
 
     @Override
-    public <T> Optional<T> executeTogether(String sql, SqlWork<T> items) throws SQLException {
-        checkOpen();
-        if (!runner.traits(sql).onlyInserts()) {
-            return Optional.empty();
-        }
-        runner.setChecksScope(InsertChecks.Scope.BATCH);
+    public void refreshPlan(Statement h2) throws SQLException {
         try {
-            return together.run(sql, items);
-        } finally {
-            runner.setChecksScope(null);
+            PreparedPlans.refresh(h2);
+        } catch (DbException e) {
+            throw e.getSQLException();
         }
     }
 
@@ -461,10 +227,6 @@ public final class FlotillaSession implements SqlSession {
     }
 
     // ---- transactions -----------------------------------------------------------------------------------------------
-
-    boolean isTransactionOpen() {
-        return connection.isTransactionOpen();
-    }
 
     @Override
     public void setAutoCommit(boolean autoCommit) throws SQLException {
@@ -497,34 +259,19 @@ public final class FlotillaSession implements SqlSession {
     @Override
     public void commit() throws SQLException {
         checkOpen();
-        boolean uses = false;
         try {
-            if (runner.usesTemporaries()) {
-                mirror().temporaries().acquire();
-                uses = true;
-            }
             connection.commit();
         } catch (SQLException e) {
             awaitJobAfter(e);
-            throw SqlErrorConverter.surfaced(e);
-        } catch (KeySpaceException e) {
-            h2Connection().rollback();
-            throw SqlErrorConverter.convert(e).getSQLException();
-        } finally {
-            runner.transactionEnded();
-            inTransaction = false;
-            if (uses) {
-                mirror().temporaries().release();
-            }
+            throw e;
         }
     }
 
     @Override
     public void rollback() throws SQLException {
-        runner.transactionEnded();
-        inTransaction = false;
+        connection.transactionEnded();
         checkOpen();
-        h2Connection().rollback();
+        connection.rollback();
     }
 
     /**
@@ -536,7 +283,7 @@ public final class FlotillaSession implements SqlSession {
         checkOpen();
         try {
             if (!h2Session().getAutoCommit()) {
-                statementBegins();
+                connection.statementBegins();
                 state().transaction(h2Session());
             }
             return name == null ? h2Connection().setSavepoint() : h2Connection().setSavepoint(name);

@@ -4,15 +4,16 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
-import org.flotilladb.engine.internal.h2.NamedStatements;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
+import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
@@ -37,6 +38,11 @@ final class MirrorConnection {
     private CatalogMirror mirror;
     private volatile JdbcConnection h2;
     private SessionLocal session;
+    private KnownStatements statements;
+    /** Whether a transaction was open after the last statement. H2 does not tell after it has closed the mirror. */
+    private boolean inTransaction;
+    /** Whether the current transaction has used a global temporary table. */
+    private boolean usesTemporaries;
     /** Closes the connections to earlier mirrors, the oldest first. */
     private final ArrayDeque<Runnable> earlier = new ArrayDeque<>();
 
@@ -68,6 +74,7 @@ final class MirrorConnection {
         mirror.entered();
         h2 = connection;
         session = (SessionLocal) connection.getSession();
+        statements = new KnownStatements(connection);
         mirror.state(session).takeStaleness(staleness);
         if (!pushesDown) {
             mirror.disablePushdown(session);
@@ -90,6 +97,10 @@ final class MirrorConnection {
         return mirror.state(session);
     }
 
+    KnownStatements statements() {
+        return statements;
+    }
+
     NamedStatements namedStatements() {
         return namedStatements;
     }
@@ -103,11 +114,63 @@ final class MirrorConnection {
         return state().inTransaction() || session.hasPendingTransaction();
     }
 
-    /**
-     * Commits. The key space commits first: if it rejects the transaction, H2 can still undo the changes of temporary
-     * tables.
-     */
+    boolean usesTemporaries() {
+        return usesTemporaries;
+    }
+
+    void setUsesTemporaries(boolean uses) {
+        usesTemporaries = uses;
+    }
+
+    /** Takes a timestamp, and moves to the mirror that fits it, unless a transaction is open. */
+    void statementBegins() throws SQLException {
+        SessionState state = state();
+        state.statementBegins();
+        if (state.inTransaction()) {
+            return;
+        }
+        state.prepare(session);
+        if (!state.current() && canMove()) {
+            state.dropPrepared();
+            moveTo(database.mirror(user, passwordHash, mirror));
+            state().statementBegins();
+            state().prepare(session);
+        }
+    }
+
+    void statementEnded() {
+        inTransaction = mirror.closedByH2() ? inTransaction : isTransactionOpen();
+    }
+
+    void transactionEnded() {
+        inTransaction = false;
+        usesTemporaries = false;
+    }
+
+    /** Commits the transaction of the user. */
     void commit() throws SQLException {
+        GlobalTemporaryTables acquired = null;
+        try {
+            if (usesTemporaries) {
+                mirror.temporaries().acquire();
+                acquired = mirror.temporaries();
+            }
+            commitStatement();
+        } catch (SQLException e) {
+            throw SqlErrorConverter.surfaced(e);
+        } catch (KeySpaceException e) {
+            h2.rollback();
+            throw SqlErrorConverter.convert(e).getSQLException();
+        } finally {
+            transactionEnded();
+            if (acquired != null) {
+                acquired.release();
+            }
+        }
+    }
+
+    /** The key space commits first: if it rejects the transaction, H2 can still undo the changes of temporary tables. */
+    void commitStatement() throws SQLException {
         SessionState state = state();
         long commits = state.commits();
         try {
@@ -120,10 +183,21 @@ final class MirrorConnection {
         }
     }
 
+    void rollback() throws SQLException {
+        transactionEnded();
+        reconnectIfClosed();
+        h2.rollback();
+    }
+
     // ---- moving to another mirror -----------------------------------------------------------------------------------
 
-    /** Connects to another mirror after H2 has closed this one. The open transaction is lost. */
-    void reconnect() throws SQLException {
+    /** Connects to another mirror if H2 has closed this one. Throws if a transaction was lost. */
+    void reconnectIfClosed() throws SQLException {
+        if (!mirror.closedByH2()) {
+            return;
+        }
+        boolean lost = inTransaction;
+        transactionEnded();
         state().abandon();
         mirror.retire();
         CatalogMirror newest = database.mirror(user, passwordHash, null);
@@ -133,6 +207,12 @@ final class MirrorConnection {
         enter(newest, newest.connect(user, passwordHash, settings));
         copySession(oldSession);
         leave(oldMirror, old, oldSession);
+        if (lost) {
+            throw new SQLException(
+                    "The transaction was rolled back because another session has shut down the database: run it again.",
+                    "40001",
+                    ErrorCode.DEADLOCK_1);
+        }
     }
 
     private void copySession(SessionLocal from) throws SQLException {
@@ -143,10 +223,6 @@ final class MirrorConnection {
     /** Returns whether no transaction of H2 is open, and all temporary tables can move. */
     boolean canMove() {
         return !session.hasPendingTransaction() && TemporaryTableCopier.canCopy(session.getLocalTempTables());
-    }
-
-    void moveToNewest() throws SQLException {
-        moveTo(database.mirror(user, passwordHash, mirror));
     }
 
     /** Moves to a mirror of this version of the catalog. The caller has locked the catalog. */

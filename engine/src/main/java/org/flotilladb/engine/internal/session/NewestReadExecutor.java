@@ -1,180 +1,174 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
-import java.util.regex.Pattern;
-import org.flotilladb.engine.SqlSession;
-import org.flotilladb.engine.SqlText;
-import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 
 /**
- * Runs queries without a timestamp, on one storage snapshot of the newest versions. Such a query needs no request if this process has a
- * replica with a valid lease. It must run under READ COMMITTED, only read, and call no functions. If it needs rows that the snapshot does
- * not have, such as those of a second Region, {@link FlotillaSession} runs it again at a timestamp. The executor remembers which statements
- * this happened to. Used by the thread of the session.
+ * Runs queries without a timestamp, on one storage snapshot of the newest versions. Such a query needs no request if this process has
+ * replicas with valid leases. If that fails, {@link StatementLoop} runs it at a timestamp, so it must have no effects. Used by the thread
+ * of the session.
  */
 final class NewestReadExecutor {
-
     /** The maximum number of executions at a timestamp before the next attempt to read the newest versions. */
     private static final int MAX_PAUSE = 100;
+    /** A query cannot run again after the application has seen rows. So a lazy result is collected first, unless it has more rows. */
+    private static final int MAX_LAZY_ROWS = 4096;
 
-    private static final Pattern EXPLAINED = Pattern.compile("^\\s*EXPLAIN\\s+ANALYZE\\b", Pattern.CASE_INSENSITIVE);
-
-    /** How earlier executions of a statement have read. */
-    private static final class Statement {
-        private final boolean onlyReads;
+    /** How earlier executions of a query have read. */
+    static final class ReadHistory {
         private ReadMode readMode = ReadMode.FEW_KEYS;
         /** How many further executions read at a timestamp. */
         private int pause;
-        /**
-         * The length of the next pause. It begins with 0, because most causes end soon: a lock, or a lease that is
-         * being renewed.
-         */
+        /** The length of the next pause. It begins with 0, because most causes end soon: a lock, or a lease that is being renewed. */
         private int pauseAfter;
 
-        Statement(boolean onlyReads) {
-            this.onlyReads = onlyReads;
-        }
+        private RemoteReadReason pauseReason;
 
-        void startPause() {
+        private void startPause(RemoteReadReason reason) {
             pause = pauseAfter;
             pauseAfter = Math.min(2 * pauseAfter + 1, MAX_PAUSE);
+            pauseReason = reason;
         }
     }
 
-    private final RecentStatements<Statement> recent = new RecentStatements<>(sql -> new Statement(onlyReads(sql)));
-    private final FlotillaSession session;
-
-    NewestReadExecutor(FlotillaSession session) {
-        this.session = session;
+    /** @param refusal null if the query has its result, which may be null */
+    record Outcome<T>(T result, RemoteReadReason refusal) {
+        static <T> Outcome<T> refused(RemoteReadReason reason) {
+            return new Outcome<>(null, reason);
+        }
     }
 
-    /** The result of a statement, which may be null. */
-    record Done<T>(T result) {}
+    private final MirrorConnection connection;
 
-    /**
-     * Runs a statement if it can read the newest versions.
-     *
-     * @return null if the caller must run the statement at a timestamp: because of its text, because the newest
-     *     versions were not sufficient, or because of an error, which an outdated catalog may have caused
-     */
-    <T> Done<T> run(String sql, SqlSession.SqlWork<T> work) throws SQLException {
-        ReadMode readMode = mayRead() ? readMode(sql) : ReadMode.TIMESTAMP;
-        if (readMode == ReadMode.TIMESTAMP) {
-            return null;
+    NewestReadExecutor(MirrorConnection connection) {
+        this.connection = connection;
+    }
+
+    /** Runs a query if it can read the newest versions. The caller has passed the gate. */
+    <T> Outcome<T> run(StatementDescription query, ReadHistory history, SqlWork<T> work) throws SQLException {
+        if (!connection.mirror().keySpace().servesNewest()) {
+            return Outcome.refused(RemoteReadReason.NO_NODE);
         }
-        SessionState state = session.state();
+        RemoteReadReason reason = TransactionModes.readsCommitted(connection.session())
+                ? query.needsTimestamp()
+                : RemoteReadReason.ISOLATION;
+        if (reason != null) {
+            return Outcome.refused(reason);
+        }
+        if (history.pause > 0) {
+            history.pause--;
+            return Outcome.refused(history.pauseReason);
+        }
+        Outcome<T> outcome = attempt(history.readMode, work);
+        SessionState state = connection.state();
+        if (outcome.refusal != null && state.newest().hasRead() && history.readMode == ReadMode.FEW_KEYS) {
+            history.readMode = ReadMode.SNAPSHOT;
+            if (state.newest().isRemote() || !mayPass(outcome.refusal)) {
+                return outcome;
+            }
+            outcome = attempt(history.readMode, work);
+        }
+        if (outcome.refusal == null) {
+            history.pauseAfter = 0;
+        } else if (pauses(outcome.refusal, state)) {
+            history.startPause(outcome.refusal);
+        }
+        return outcome;
+    }
+
+    private static boolean mayPass(RemoteReadReason reason) {
+        return reason != RemoteReadReason.CATALOG_CHANGED
+                && reason != RemoteReadReason.FAILED
+                && reason != RemoteReadReason.LAZY_RESULT;
+    }
+
+    /** A session that accepts older rows reads them as soon as the lease has expired. */
+    private static boolean pauses(RemoteReadReason reason, SessionState state) {
+        return reason == RemoteReadReason.LAZY_RESULT
+                || (mayPass(reason)
+                        && (state.newest().hasRead() || !state.staleness().isAllowed()));
+    }
+
+    private <T> Outcome<T> attempt(ReadMode readMode, SqlWork<T> work) throws SQLException {
+        SessionState state = connection.state();
+        SessionLocal session = connection.session();
         boolean inside = state.inTransaction();
-        DdlGate.Pass pass = session.enterGate(null);
+        boolean isLazy = session.isLazyQueryExecution();
+        RunningCommand call = RunningCommand.beginCall();
         try {
+            if (isLazy) {
+                session.setLazyQueryExecution(false);
+                call.limitRows(MAX_LAZY_ROWS);
+            }
             state.statementBegins();
             state.newest().allow(readMode);
-            T result = work.run(session.h2Connection());
+            T result = work.run(connection.h2());
+            if (call.exceedsRows() || call.refusal() != null) {
+                return Outcome.refused(reasonOf(call.refusal(), call));
+            }
             // A query without tables may have read the catalog of the mirror.
             boolean fits = state.endNewest() ? state.newest().fitsCatalog(inside) : inside || isMirrorNewest();
-            if (!fits) {
-                return null;
-            }
-            recent.get(sql).pauseAfter = 0;
-            return new Done<>(result);
+            return fits ? new Outcome<>(result, null) : Outcome.refused(RemoteReadReason.CATALOG_CHANGED);
         } catch (SQLException e) {
-            if (session.isClosedByH2()) {
-                throw session.closedUnderQuery(e);
-            }
-            if (e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
+            boolean isCancelled = e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED && !call.exceedsRows();
+            if (isCancelled || connection.mirror().closedByH2()) {
                 throw e;
             }
-            noteFailure(sql, SqlErrorConverter.kind(e), state.endNewest());
-            return null;
-        } catch (KeySpaceException e) {
-            noteFailure(sql, e.kind(), state.endNewest());
-            return null;
-        } catch (DbException e) {
-            return null;
+            return Outcome.refused(reasonOf(SqlErrorConverter.find(e, KeySpaceException.class), call));
+        } catch (KeySpaceException | DbException e) {
+            return Outcome.refused(reasonOf(SqlErrorConverter.find(e, KeySpaceException.class), call));
         } finally {
+            call.end();
             state.endNewest();
-            session.queryEnds(pass);
+            session.setLazyQueryExecution(isLazy);
         }
     }
 
-    /** Lazy results are read after the statement. Functions may have effects, which must not occur twice. */
-    private boolean mayRead() {
-        return session.database().keySpace().servesNewest()
-                && TransactionModes.readsCommitted(session.h2Session())
-                && !session.h2Session().isLazyQueryExecution()
-                && !session.mirror().hasFunctions();
-    }
-
-    private void noteFailure(String sql, KeySpaceException.Kind why, boolean hasRead) {
-        if (why == KeySpaceException.Kind.READ_AGAIN) {
-            if (hasRead) {
-                failed(sql);
-            } else {
-                notServed(sql);
+    /** An outdated catalog may have caused any error, so the query runs again to find the right one. */
+    private RemoteReadReason reasonOf(KeySpaceException e, RunningCommand call) {
+        if (call.exceedsRows()) {
+            try {
+                connection.session().checkCanceled();
+            } catch (DbException cleared) {
+                // The query has ended before it noticed the cancellation, which must not reach the next one.
             }
+            return RemoteReadReason.LAZY_RESULT;
         }
+        if (e != null && e.reason() != null) {
+            return e.reason();
+        }
+        return e != null && e.kind() == KeySpaceException.Kind.STALE_SCHEMA
+                ? RemoteReadReason.CATALOG_CHANGED
+                : RemoteReadReason.FAILED;
     }
 
-    private boolean isMirrorNewest() {
-        KeyTransaction reader = session.database().transactions().newestReader();
+    /** Returns whether a replica in this process shows that the mirror has the newest catalog. */
+    boolean isMirrorNewest() {
+        CatalogMirror mirror = connection.mirror();
+        if (!mirror.keySpace().servesNewest()) {
+            return false;
+        }
+        KeyTransaction reader = mirror.transactions().newestReader();
         try {
-            return session.mirror().catalogVersion().readNewest(reader)
-                    && session.mirror().catalogVersion().isNewest(reader);
+            return mirror.catalogVersion().readNewest(reader)
+                    && mirror.catalogVersion().isNewest(reader);
         } catch (KeySpaceException e) {
             return false;
         } finally {
             reader.rollback();
-        }
-    }
-
-    private static boolean onlyReads(String sql) {
-        return StatementTraits.isQuery(EXPLAINED.matcher(sql).replaceFirst(""))
-                && StatementTraits.of(sql).equals(StatementTraits.NONE)
-                // FOR UPDATE and FOR SHARE lock rows, and @ can assign a variable.
-                && !SqlText.contains(sql, "UPDATE")
-                && !SqlText.contains(sql, "SHARE")
-                && sql.indexOf('@') < 0;
-    }
-
-    /** Returns how the next execution of a statement reads. */
-    private ReadMode readMode(String sql) {
-        if (sql == null) {
-            return ReadMode.TIMESTAMP;
-        }
-        Statement statement = recent.get(sql);
-        if (!statement.onlyReads) {
-            return ReadMode.TIMESTAMP;
-        }
-        if (statement.pause > 0) {
-            statement.pause--;
-            return ReadMode.TIMESTAMP;
-        }
-        return statement.readMode;
-    }
-
-    /** Called when no replica could serve the first read of the statement. */
-    private void notServed(String sql) {
-        // A session that accepts older rows reads them as soon as the lease has expired.
-        if (!session.staleness().isAllowed()) {
-            recent.get(sql).startPause();
-        }
-    }
-
-    /** Called when the statement could not read everything that it needs in this way. */
-    private void failed(String sql) {
-        Statement statement = recent.get(sql);
-        if (statement.readMode == ReadMode.FEW_KEYS) {
-            statement.readMode = ReadMode.SNAPSHOT;
-        } else {
-            statement.startPause();
         }
     }
 }

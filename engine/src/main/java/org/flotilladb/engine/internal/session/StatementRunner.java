@@ -4,189 +4,175 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
-import org.flotilladb.engine.internal.h2.StatementTraits;
+import org.flotilladb.engine.internal.h2.FunctionPath;
+import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
-import org.flotilladb.engine.internal.sequence.SequenceRequest;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
+import org.flotilladb.engine.internal.session.KnownStatements.Known;
+import org.flotilladb.engine.internal.statement.DdlKind;
+import org.flotilladb.engine.internal.statement.SequenceRequest;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.internal.statement.StatementText;
 import org.flotilladb.engine.internal.table.InsertChecks;
-import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.internal.table.KeyLocks;
 import org.h2.engine.Constants;
 import org.h2.engine.SessionLocal;
 
 /**
- * Runs one statement of a session on H2, and prepares H2 for it as the text of the statement requires: sequences, the
- * rights of the user, the schema of Flotilla's functions, and savepoints where H2 would undo too little. {@link
- * FlotillaSession} calls it for each attempt. Used by the thread of the session.
+ * Runs one attempt of a statement on H2, and prepares H2 for it as its description requires: sequences, the rights of the user, the schema
+ * of Flotilla's functions, and savepoints where H2 would undo too little. Used by the thread of the session.
  */
 final class StatementRunner {
     /** Migration tools lock their history table as long as they run, on each machine that starts the application. */
     private static final int TABLE_LOCK_TIMEOUT_MS = 300_000;
 
-    private static final String[] FUNCTION_PATH = {StatementTraits.FUNCTION_SCHEMA};
+    /** Which statements the work of the driver executes. */
+    enum Batch {
+        NONE,
+        /** The items of a batch, which are undone together. */
+        IN_TRANSACTION,
+        /** The same, and the transaction contains nothing else. */
+        AS_TRANSACTION
+    }
 
     private final MirrorConnection connection;
-    private final RecentStatements<StatementTraits> recent = new RecentStatements<>(StatementTraits::of);
-
-    private String lastSequencesSql;
-    /** The sequences that the last statement names, for one mirror at one version. */
-    private SequenceRequest lastSequences;
-
-    private CatalogMirror lastSequencesOf;
-    private long lastSequencesAt;
-    /** Whether the current transaction has used a global temporary table. */
-    private boolean usesTemporaries;
-    /** How long the checks of inserted rows can be postponed. Null: as the text of the statement allows. */
-    private InsertChecks.Scope checksScope;
+    private final NewestReadExecutor newest;
+    private Batch batch = Batch.NONE;
 
     StatementRunner(MirrorConnection connection) {
         this.connection = connection;
+        this.newest = new NewestReadExecutor(connection);
     }
 
-    StatementTraits traits(String sql) {
-        return recent.get(sql);
+    NewestReadExecutor newest() {
+        return newest;
     }
 
-    /** Sets how long the checks of the next statements can be postponed. Null: as their text allows. */
-    void setChecksScope(InsertChecks.Scope scope) {
-        checksScope = scope;
+    void setBatch(Batch next) {
+        batch = next;
+    }
+
+    /** Runs work that lets H2 parse the statement. */
+    <T> T prepare(StatementDescription statement, SqlWork<T> work) throws SQLException {
+        try (FunctionPath path = functionPath(statement)) {
+            return work.run(connection.h2());
+        }
+    }
+
+    <T> NewestReadExecutor.Outcome<T> runOnNewest(Known query, SqlWork<T> work) throws SQLException {
+        RunningCommand.forgetResults(query.description().tables());
+        if (query.description().has(Trait.EXPLAINS_EXECUTION)) {
+            ReadExplanations.begin(null);
+        }
+        return newest.run(query.description(), query.reads(), work);
     }
 
     /**
-     * Lets a statement postpone the checks of its rows.
-     *
-     * @param commits whether the transaction ends with the statement. If the commit then finds an existing key, the
-     *     statement runs again with immediate checks, and fails with the correct error
-     * @param ownsTransaction the same for a batch
+     * @param commits whether the transaction ends with the statement. If the commit then finds an existing key, the statement runs again
+     *     with immediate checks, and fails with the correct error
      */
-    void allowPostponedChecks(SessionState state, String sql, boolean commits, boolean ownsTransaction) {
-        if (checksScope != null) {
-            state.checks().allow(checksScope, ownsTransaction);
-        } else if (traits(sql).onlyInserts()) {
-            state.checks().allow(InsertChecks.Scope.STATEMENT, commits);
+    <T> T run(String sql, StatementDescription statement, SqlWork<T> work, boolean commits) throws SQLException {
+        RunningCommand.forgetResults(statement.tables());
+        if (batch != Batch.NONE) {
+            connection.state().checks().allow(InsertChecks.Scope.BATCH, batch == Batch.AS_TRANSACTION);
+        } else if (statement.has(Trait.ONLY_INSERTS)) {
+            connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits);
         }
-    }
-
-    boolean usesTemporaries() {
-        return usesTemporaries;
-    }
-
-    void transactionEnded() {
-        usesTemporaries = false;
-    }
-
-    <T> T run(String sql, SqlWork<T> work) throws SQLException {
-        StatementTraits traits = traits(sql);
+        if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
+            return withSequences(sql, statement, work);
+        }
         GlobalTemporaryTables temporaries = connection.mirror().temporaries();
-        usesTemporaries |= temporaries.mayName(sql);
-        if (!usesTemporaries) {
-            return withSequences(sql, traits, work);
-        }
-        boolean reads = StatementTraits.isQuery(sql) && !traits.changesDataInQuery();
+        boolean reads = statement.kind() == Kind.QUERY && !statement.has(Trait.WRITES_IN_QUERY);
+        connection.setUsesTemporaries(true);
         temporaries.acquire();
         if (reads) {
             // A query loses nothing if the tables move to another mirror while it runs.
             temporaries.release();
         }
         try {
-            return withSequences(sql, traits, work);
+            return withSequences(sql, statement, work);
         } finally {
             if (!reads) {
                 temporaries.release();
             }
-            usesTemporaries = connection.session().hasPendingTransaction();
+            connection.setUsesTemporaries(connection.session().hasPendingTransaction());
         }
     }
 
-    private <T> T withSequences(String sql, StatementTraits traits, SqlWork<T> work) throws SQLException {
+    private <T> T withSequences(String sql, StatementDescription statement, SqlWork<T> work) throws SQLException {
         CatalogMirror mirror = connection.mirror();
-        if (traits.showsSequences()) {
+        if (statement.has(Trait.SHOWS_SEQUENCES)) {
             // The statement has its timestamp already. So the positions are after all values in the rows that it reads.
             mirror.sequences().showPositions(connection.session());
         }
-        traits.begin();
-        try (SequenceTurns.Turn turn = traits.asksSequences() ? turn(sequences(sql)) : null;
-                CreateTableRights rights =
-                        traits.defines() ? CreateTableRights.raise(connection.h2(), connection.session(), sql) : null) {
-            return onFunctionPath(traits, work);
-        } finally {
-            traits.end();
+        try (SequenceTurns.Turn turn = turn(statement.sequences());
+                CreateTableRights rights = rights(sql, statement);
+                FunctionPath path = functionPath(statement)) {
+            return withLocks(statement, work);
         }
-    }
-
-    /** Returns the sequences from which the statement may take values. */
-    private SequenceRequest sequences(String sql) {
-        CatalogMirror mirror = connection.mirror();
-        if (!sql.equals(lastSequencesSql) || lastSequencesOf != mirror || lastSequencesAt != mirror.version()) {
-            lastSequences = SequenceRequest.of(sql, mirror.sequences().records().named(sql));
-            lastSequencesSql = sql;
-            lastSequencesOf = mirror;
-            lastSequencesAt = mirror.version();
-        }
-        return lastSequences;
     }
 
     /** All items of a batch that runs as one statement take their values in the same turn. */
     private SequenceTurns.Turn turn(SequenceRequest request) {
-        SequenceRequest.Values values = checksScope == null ? request.values() : SequenceRequest.Values.MANY;
+        if (request == null) {
+            return null;
+        }
+        SequenceRequest.Values values = batch == Batch.NONE ? request.values() : SequenceRequest.Values.MANY;
         return connection.mirror().sequences().turn(connection.session(), request.sequences(), values);
     }
 
-    private <T> T onFunctionPath(StatementTraits traits, SqlWork<T> work) throws SQLException {
+    private CreateTableRights rights(String sql, StatementDescription statement) throws SQLException {
         SessionLocal session = connection.session();
-        if (!traits.callsFunctions() || session.getSchemaSearchPath() != null) {
-            return withLockTimeout(traits, work);
+        if (!statement.has(Trait.USES_DEFAULT_ENGINE) || session.getUser().isAdmin()) {
+            return null;
         }
-        session.setSchemaSearchPath(FUNCTION_PATH);
-        try {
-            return withLockTimeout(traits, work);
-        } finally {
-            if (session.getSchemaSearchPath() == FUNCTION_PATH) {
-                session.setSchemaSearchPath(null);
-            }
+        // H2 plans the query of a local table before anything restores the rights.
+        String query =
+                statement.ddl() == DdlKind.LOCAL ? new StatementText(sql, session.getMode()).queryOfTable() : null;
+        if (query != null) {
+            connection.h2().prepareStatement(query).close();
         }
+        return CreateTableRights.raise(session);
     }
 
-    private <T> T withLockTimeout(StatementTraits traits, SqlWork<T> work) throws SQLException {
+    private FunctionPath functionPath(StatementDescription statement) {
+        return statement.has(Trait.CALLS_ADMIN_FUNCTION) ? new FunctionPath(connection.session()) : null;
+    }
+
+    private <T> T withLocks(StatementDescription statement, SqlWork<T> work) throws SQLException {
         SessionLocal session = connection.session();
-        boolean waitsLonger = traits.locksTable()
+        boolean waitsLonger = statement.has(Trait.LOCKS_TABLE)
                 && session.getLockTimeout() == Constants.INITIAL_LOCK_TIMEOUT
                 && !connection.hasSetting("LOCK_TIMEOUT");
-        connection.state().locks().waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
-        connection
-                .state()
-                .locks()
-                .statementBegins(
-                        traits.writesByKey(),
-                        traits.writesPlainly() && !connection.mirror().hasUserCode());
-        if (traits.onlyInserts() && !session.isLazyQueryExecution()) {
-            return insertLazily(work);
+        KeyLocks locks = connection.state().locks();
+        locks.waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
+        locks.statementBegins(
+                statement.has(Trait.WRITES_BY_KEY),
+                statement.has(Trait.WRITES_PLAINLY) && !connection.mirror().hasUserCode());
+        boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
+        if (!session.getAutoCommit()) {
+            return writesInQuery ? withSavepoint(work) : work.run(connection.h2());
         }
-        if (!traits.changesDataInQuery() || (session.getAutoCommit() && traits.defines())) {
-            return work.run(connection.h2());
-        }
-        return session.getAutoCommit() ? asTransaction(work) : withSavepoint(work);
+        // Only a transaction locks the rows of a subquery with FOR UPDATE.
+        boolean locksInWrite =
+                statement.has(Trait.LOCKS_ROWS) && statement.kind() != Kind.QUERY && statement.kind() != Kind.OTHER;
+        return (writesInQuery || locksInWrite) && statement.ddl() == null
+                ? asTransaction(work)
+                : work.run(connection.h2());
     }
 
-    /** Inserts the rows of an INSERT's query while the query runs. H2 would first collect all of them on the heap. */
-    private <T> T insertLazily(SqlWork<T> work) throws SQLException {
-        SessionLocal session = connection.session();
-        session.setLazyQueryExecution(true);
-        try {
-            return work.run(connection.h2());
-        } finally {
-            session.setLazyQueryExecution(false);
-        }
-    }
-
-    /** Runs a query that changes data. If it fails, H2 undoes nothing, and commits the changes under autocommit. */
+    /** If a query that changes data fails, H2 undoes nothing, and commits the changes under autocommit. */
     private <T> T asTransaction(SqlWork<T> work) throws SQLException {
         SessionLocal session = connection.session();
         session.setAutoCommit(false);
         boolean committed = false;
         try {
             T result = work.run(connection.h2());
-            connection.commit();
+            connection.commitStatement();
             committed = true;
             return result;
         } finally {

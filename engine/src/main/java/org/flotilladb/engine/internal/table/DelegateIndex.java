@@ -112,6 +112,12 @@ final class DelegateIndex extends Index implements PushdownIndex {
         return getColumnIndex(column) == 0;
     }
 
+    /** H2 asks this only to decide whether FOR UPDATE can read in the order of the index, and stop at its limit. */
+    @Override
+    public boolean isRowIdIndex() {
+        return true;
+    }
+
     @Override
     public boolean needRebuild() {
         return false;

@@ -309,7 +309,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
 
     private Cursor entries(SessionLocal session, byte[] start, byte[] end, boolean reverse, int limit) {
         KeyTransaction transaction = regionTable.transaction(session);
-        long mark = regionTable.state(session).readsUpTo(regionTable);
+        long mark = regionTable.readsUpTo(session, regionTable.transaction(session));
         boolean asksForRows =
                 !reverse && limit == 0 && mark < 0 && regionTable.mirror().pushesDown(session);
         KeyCursor cursor = asksForRows
@@ -381,6 +381,12 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
+    }
+
+    /** H2 asks this only to decide whether FOR UPDATE can read in the order of the index, and stop at its limit. */
+    @Override
+    public boolean isRowIdIndex() {
+        return true;
     }
 
     @Override

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.table;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -52,7 +53,7 @@ public final class KeyLocks {
     }
 
     /**
-     * @param byKey see {@link org.flotilladb.engine.internal.h2.StatementTraits#writesByKey}
+     * @param byKey whether the only condition of the statement compares a column with a value
      * @param readsOnlyItsRows whether its writes depend only on the rows that it writes. Otherwise a statement in autocommit mode must run
      *     again after a conflict, because its other reads would be older than the locked row
      */
@@ -80,7 +81,8 @@ public final class KeyLocks {
 
     /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */
     Row lockWithRead(SessionLocal session, KeySpaceTable table, long number) {
-        boolean locks = writesByKey && locksNextRow(session) && state.isWriting(table);
+        RunningCommand running = writesByKey ? RunningCommand.of(session) : null;
+        boolean locks = running != null && locksNextRow(session) && running.isChanging(table);
         writesByKey = false;
         if (!locks) {
             return null;

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -9,14 +10,15 @@ import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.h2.SubqueryResults;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
+import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.Trigger;
-import org.h2.command.Command;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
 import org.h2.engine.Database;
@@ -42,7 +44,7 @@ import org.h2.value.TypeInfo;
  * key of a row ends with its number: the primary key if that is one whole number, otherwise a number from a counter. A
  * mirror has one object for each table, which all sessions of the mirror use. Safe for many threads.
  */
-public class KeySpaceTable extends TableBase {
+public class KeySpaceTable extends TableBase implements StoredTable {
     private final MirrorContext mirror;
     private final Database h2;
     private final long physicalId;
@@ -113,7 +115,7 @@ public class KeySpaceTable extends TableBase {
         return getSchema().getName() + "." + getName();
     }
 
-    /** Returns the number of the table in the key space. The catalog table has 0. */
+    @Override
     public long physicalId() {
         return physicalId;
     }
@@ -123,7 +125,7 @@ public class KeySpaceTable extends TableBase {
         return rowsPrefix;
     }
 
-    /** Returns the common prefix of all keys of the table. */
+    @Override
     public byte[] prefix() {
         return prefix;
     }
@@ -158,10 +160,18 @@ public class KeySpaceTable extends TableBase {
 
     KeyTransaction transaction(SessionLocal session) {
         try {
-            return mirror.state(session).transaction(session, this);
+            KeyTransaction transaction = mirror.state(session).transaction(session, this);
+            ReadExplanations.note(this, prefix, transaction);
+            return transaction;
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
+    }
+
+    /** Returns the position in the write buffer up to which the current statement sees writes of this table, or -1 for all. */
+    long readsUpTo(SessionLocal session, KeyTransaction transaction) {
+        RunningCommand running = RunningCommand.of(session);
+        return running == null || state(session).definition() != null ? -1 : running.readsUpTo(this, transaction);
     }
 
     SessionState state(SessionLocal session) {
@@ -185,13 +195,20 @@ public class KeySpaceTable extends TableBase {
         state(session).countRows(statistics, 1, 1);
     }
 
-    /**
-     * Runs a step that may fail while checks of earlier rows are still postponed. If it fails, these checks run first,
-     * because H2 would report the error of the earlier row.
-     */
     private void afterEarlierRows(SessionLocal session, Runnable step) {
-        try {
+        checked(session, () -> {
             step.run();
+            return true;
+        });
+    }
+
+    /**
+     * Runs a step for one row. Its constraints see the earlier rows of the statement. If it fails, the postponed checks of these rows run
+     * first, because H2 would report the error of the earlier row.
+     */
+    private boolean checked(SessionLocal session, BooleanSupplier step) {
+        try {
+            return RunningCommand.seeingAllWrites(session, step);
         } catch (DbException e) {
             state(session).checks().statementFails(session);
             throw e;
@@ -200,12 +217,7 @@ public class KeySpaceTable extends TableBase {
 
     @Override
     public boolean fireBeforeRow(SessionLocal session, Row oldRow, Row newRow) {
-        try {
-            return super.fireBeforeRow(session, oldRow, newRow);
-        } catch (DbException e) {
-            state(session).checks().statementFails(session);
-            throw e;
-        }
+        return checked(session, () -> super.fireBeforeRow(session, oldRow, newRow));
     }
 
     @Override
@@ -217,7 +229,10 @@ public class KeySpaceTable extends TableBase {
 
     /** Lets H2 check the foreign keys of an inserted row. */
     void checkReferences(SessionLocal session, Row row) {
-        super.fireAfterRow(session, null, row, false);
+        RunningCommand.seeingAllWrites(session, () -> {
+            super.fireAfterRow(session, null, row, false);
+            return true;
+        });
     }
 
     ForeignKeyLocks references() {
@@ -247,7 +262,7 @@ public class KeySpaceTable extends TableBase {
             KeyTransaction transaction = transaction(session);
             if (!state(session).locks().needsLock(session, row) && !isForUpdate(session)) {
                 // The statement itself may have deleted a row that it still sees.
-                return state(session).readsUpTo(this) >= 0 && transaction.get(key) == null ? null : row;
+                return readsUpTo(session, transaction) >= 0 && transaction.get(key) == null ? null : row;
             }
             if (KeyLocks.locksRows(session)) {
                 state(session).reliesOnRows(session, this);
@@ -278,8 +293,8 @@ public class KeySpaceTable extends TableBase {
      * autocommit.
      */
     static boolean isForUpdate(SessionLocal session) {
-        Command command = session.getCurrentCommand();
-        return command != null && command.isQuery();
+        RunningCommand running = RunningCommand.of(session);
+        return running != null && running.statement().isQuery();
     }
 
     @Override
@@ -299,14 +314,17 @@ public class KeySpaceTable extends TableBase {
         if (type == Trigger.INSERT && !beforeAction) {
             checks.ends(session, this);
         }
-        if (physicalId != 0 && type != Trigger.SELECT) {
-            try {
-                state(session).statementWrites(session, this, beforeAction);
-            } catch (KeySpaceException e) {
-                throw SqlErrorConverter.convert(e);
-            }
+        RunningCommand running = physicalId != 0 && type != Trigger.SELECT ? RunningCommand.of(session) : null;
+        if (running != null && !beforeAction) {
+            running.changeEnds(this);
+        } else if (running != null) {
+            // The statement takes its timestamp before its triggers run, and sees what they write.
+            transaction(session);
         }
         super.fire(session, type, beforeAction);
+        if (running != null && beforeAction) {
+            running.changeBegins(this, transaction(session));
+        }
         if (type == Trigger.INSERT && beforeAction) {
             checks.begins(session, this);
         }
@@ -332,7 +350,10 @@ public class KeySpaceTable extends TableBase {
     @Override
     public void convertUpdateRow(SessionLocal session, Row row, boolean fromTrigger) {
         try (RowSequences.Turns turns = rowSequences.turns(session, row, false)) {
-            super.convertUpdateRow(session, row, fromTrigger);
+            RunningCommand.seeingAllWrites(session, () -> {
+                super.convertUpdateRow(session, row, fromTrigger);
+                return true;
+            });
         }
     }
 
@@ -530,7 +551,7 @@ public class KeySpaceTable extends TableBase {
 
     @Override
     public long getMaxDataModificationId() {
-        return SubqueryResults.numberOf(this);
+        return RunningCommand.modificationId(this);
     }
 
     @Override

@@ -17,7 +17,6 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
-import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
 
 /**
@@ -44,8 +43,8 @@ public abstract class MirrorContext {
     private volatile UserCode userCode;
     private volatile DdlObserver observer = DdlObserver.NONE;
 
-    /** Which kinds of code of users the catalog has at a version. */
-    private record UserCode(long version, boolean hasFunctions, boolean hasTriggers) {}
+    /** Whether the catalog has code of users at a version. */
+    private record UserCode(long version, boolean exists) {}
 
     public MirrorContext(MirrorVersion catalogVersion, TableResources tableResources, LobStorage lobs) {
         this.catalogVersion = catalogVersion;
@@ -141,30 +140,19 @@ public abstract class MirrorContext {
         return textIndexes;
     }
 
-    /** Returns whether users have created functions or aggregates. Such code may do more than read. */
-    public boolean hasFunctions() {
-        return userCode().hasFunctions;
-    }
-
     /** Returns whether users have created anything that runs statements of its own. */
     public boolean hasUserCode() {
-        UserCode known = userCode();
-        return known.hasFunctions || known.hasTriggers;
-    }
-
-    private UserCode userCode() {
         UserCode known = userCode;
         if (known == null || known.version != version()) {
-            boolean hasFunctions = false;
-            boolean hasTriggers = false;
-            for (Schema schema : database.getAllSchemas()) {
-                hasFunctions |= !schema.getAllFunctionsAndAggregates().isEmpty();
-                hasTriggers |= !schema.getAllTriggers().isEmpty();
-            }
-            known = new UserCode(version(), hasFunctions, hasTriggers);
+            known = new UserCode(
+                    version(),
+                    database.getAllSchemas().stream()
+                            .anyMatch(schema ->
+                                    !schema.getAllFunctionsAndAggregates().isEmpty()
+                                            || !schema.getAllTriggers().isEmpty()));
             userCode = known;
         }
-        return known;
+        return known.exists;
     }
 
     // ---- sessions ---------------------------------------------------------------------------------------------------

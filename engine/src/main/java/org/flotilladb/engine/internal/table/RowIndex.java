@@ -218,7 +218,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     /** @param filter as in {@link #findFor}, or null for all rows and columns */
     private Cursor find(SessionLocal session, Long from, Long to, boolean reverse, int limit, TableFilter filter) {
         KeyTransaction transaction = regionTable.transaction(session);
-        long mark = regionTable.state(session).readsUpTo(regionTable);
+        long mark = regionTable.readsUpTo(session, transaction);
         if (from != null && from.equals(to)) {
             Row locked = regionTable.state(session).locks().lockWithRead(session, regionTable, from);
             if (locked != null) {
@@ -261,7 +261,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
 
     private ScanPushdown allRows(SessionLocal session) {
         KeyTransaction transaction = regionTable.transaction(session);
-        long mark = regionTable.state(session).readsUpTo(regionTable);
+        long mark = regionTable.readsUpTo(session, transaction);
         byte[] start = regionTable.rowsPrefix();
         return new ScanPushdown(session, regionTable, transaction, start, KeyBytes.after(start), mark);
     }
@@ -339,7 +339,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         }
         long count = 0;
         KeyTransaction transaction = regionTable.transaction(session);
-        long mark = regionTable.state(session).readsUpTo(regionTable);
+        long mark = regionTable.readsUpTo(session, transaction);
         byte[] start = regionTable.rowsPrefix();
         KeyCursor cursor = transaction.scan(start, KeyBytes.after(start), false, 0, mark);
         while (cursor.next()) {

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.table;
+package org.flotilladb.engine.internal.txn;
 
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -8,23 +8,24 @@ import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the transaction of one session from using a table whose definition has changed since the transaction began.
  * Reads are checked with the version of the catalog at their timestamp, writes with the fences of the tables. Used by
  * the thread of the session.
  */
-final class SchemaCheck {
+public final class SchemaCheck {
     private final MirrorVersion catalogVersion;
     private long versionAtBegin;
     /** The epoch that was known before the timestamp of the current statement was taken. */
     private long epochBefore;
     /** The tables that DDL statements have changed since the version of the mirror. Null: perhaps all. */
-    private Set<Long> changed = Set.of();
+    private @Nullable Set<Long> changed = Set.of();
     /** The tables that a serializable transaction has read. */
-    private final Set<KeySpaceTable> read = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<StoredTable> read = Collections.newSetFromMap(new IdentityHashMap<>());
     /** The tables whose fences are checked at the commit. */
-    private final Set<KeySpaceTable> written = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<StoredTable> written = Collections.newSetFromMap(new IdentityHashMap<>());
 
     SchemaCheck(MirrorVersion catalogVersion) {
         this.catalogVersion = catalogVersion;
@@ -60,7 +61,7 @@ final class SchemaCheck {
     }
 
     /** Throws if the statement cannot read a table. */
-    void checkRead(KeySpaceTable table, boolean readsSnapshot) {
+    void checkRead(StoredTable table, boolean readsSnapshot) {
         if (changed == null || (!changed.isEmpty() && changed.contains(table.physicalId()))) {
             throw stale(table);
         }
@@ -74,13 +75,13 @@ final class SchemaCheck {
      * Makes the commit of a serializable transaction fail if the rows of a table are dropped as a range. They get no
      * newer versions.
      */
-    void dependOn(KeySpaceTable table, KeyTransaction transaction) {
+    void dependOn(StoredTable table, KeyTransaction transaction) {
         if (table.physicalId() != 0 && read.add(table)) {
             transaction.dependOn(table.prefix());
         }
     }
 
-    boolean isWriteChecked(KeySpaceTable table) {
+    boolean isWriteChecked(StoredTable table) {
         return written.contains(table);
     }
 
@@ -88,7 +89,7 @@ final class SchemaCheck {
      * Called before the first write to a table. Makes the commit fail if a DDL statement fences the table before. If
      * such a statement is announced, waits for its end and throws, so that the transaction runs again.
      */
-    void checkWrite(KeySpaceTable table, KeyTransaction transaction, long lockTimeoutMs) {
+    void checkWrite(StoredTable table, KeyTransaction transaction, long lockTimeoutMs) {
         transaction.start();
         byte[] announcement = catalogVersion.announcement(transaction, epochBefore);
         if (SchemaChange.names(announcement, table.physicalId())) {
@@ -108,7 +109,7 @@ final class SchemaCheck {
         written.clear();
     }
 
-    static KeySpaceException stale(KeySpaceTable table) {
+    public static KeySpaceException stale(StoredTable table) {
         return new KeySpaceException(
                 KeySpaceException.Kind.STALE_SCHEMA,
                 "the definition of " + table.getName() + " was changed after this transaction had begun");

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.guard;
+package org.flotilladb.engine.internal.statement;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,28 +10,31 @@ import org.h2.message.DbException;
 import org.h2.util.StringUtils;
 
 /** Splits an SQL text into words, names and some symbols, as H2's tokenizer does. Literals and comments are omitted. */
-final class SqlTokens {
+public final class SqlTokens {
     /** The kind of a token. */
-    enum Kind {
+    public enum Kind {
         /** A keyword, or a name without quotes. */
         WORD,
         QUOTED_NAME,
         SYMBOL
     }
 
-    /** @param text in upper case, because H2 ignores the case of functions and settings also in quoted names */
-    record Token(Kind kind, String text) {
-        boolean is(String symbolOrWord) {
+    /**
+     * @param text in upper case, because H2 ignores the case of functions and settings also in quoted names
+     * @param start the position in the SQL text
+     */
+    public record Token(Kind kind, String text, int start) {
+        public boolean is(String symbolOrWord) {
             return kind != Kind.QUOTED_NAME && text.equals(symbolOrWord);
         }
 
-        boolean isName() {
+        public boolean isName() {
             return kind != Kind.SYMBOL;
         }
     }
 
     /** The symbols that the rules need. A script with many rows would have too many others. */
-    private static final String SYMBOLS = "().;@";
+    private static final String SYMBOLS = "().;@?$";
 
     /** A letter that no function of H2 has in its name. */
     private static final char OTHER_LETTER = '\u01c2';
@@ -45,6 +48,7 @@ final class SqlTokens {
     private final BitSet words = new BitSet();
 
     private int at;
+    private int tokenStart;
 
     private SqlTokens(String sql) {
         this.sql = sql;
@@ -59,7 +63,7 @@ final class SqlTokens {
     }
 
     /** @param mode the SQL compatibility mode, in which the names may have other forms */
-    static List<Token> of(String sql, Mode mode) {
+    public static List<Token> of(String sql, Mode mode) {
         // The scanner does not know that # begins a name, and would take $$ after it for a quote.
         String text = mode.supportPoundSymbolForColumnNames ? sql.replace('#', OTHER_LETTER) : sql;
         SqlTokens reader = new SqlTokens(withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text));
@@ -67,6 +71,19 @@ final class SqlTokens {
             reader.readToken();
         }
         return reader.tokens;
+    }
+
+    /** Returns the index of a word, or -1. */
+    public static int indexOutsideParentheses(List<Token> statement, String word, int from) {
+        int depth = 0;
+        for (int i = from; i < statement.size(); i++) {
+            Token token = statement.get(i);
+            depth += token.is("(") ? 1 : token.is(")") ? -1 : 0;
+            if (depth == 0 && token.is(word)) {
+                return i;
+            }
+        }
+        return -1;
     }
 
     /** Replaces the brackets of names by double quotes. The scanner takes names in brackets for code. */
@@ -91,6 +108,9 @@ final class SqlTokens {
      * tokens, also if no space follows.
      */
     private static String withoutEscapes(String sql) {
+        if (sql.indexOf('{') < 0) {
+            return sql;
+        }
         SqlScanner scanner = new SqlScanner();
         char[] text = sql.toCharArray();
         boolean afterBrace = false;
@@ -110,6 +130,7 @@ final class SqlTokens {
 
     private void readToken() {
         int start = at;
+        tokenStart = at;
         int first = code.codePointAt(at);
         if (first == ' ') {
             at++;
@@ -139,7 +160,7 @@ final class SqlTokens {
     }
 
     private void add(Kind kind, String text) {
-        tokens.add(new Token(kind, StringUtils.toUpperEnglish(text)));
+        tokens.add(new Token(kind, StringUtils.toUpperEnglish(text), tokenStart));
     }
 
     /** Moves after the closing quote. The scanner has replaced all characters within the quotes. */

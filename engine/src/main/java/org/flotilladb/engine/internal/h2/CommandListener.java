@@ -1,0 +1,149 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.sql.SQLException;
+import java.util.function.LongSupplier;
+import org.h2.api.DatabaseEventListener;
+import org.h2.api.ErrorCode;
+import org.h2.command.Command;
+import org.h2.command.CommandContainer;
+import org.h2.command.Prepared;
+import org.h2.command.dml.ExecuteImmediate;
+import org.h2.command.dml.Insert;
+import org.h2.command.dml.NoOperation;
+import org.h2.command.dml.Set;
+import org.h2.command.dml.SetTypes;
+import org.h2.command.query.Select;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.message.DbException;
+
+/**
+ * Follows the statements of a mirror, also those of triggers, functions and scripts, and keeps the stack of {@link RunningCommand}. H2 calls
+ * it on the threads of the sessions, and ignores its exceptions.
+ */
+public final class CommandListener implements DatabaseEventListener {
+    private static final ThreadLocal<?> SESSION =
+            (ThreadLocal<?>) H2Fields.SESSION_OF_THREAD.getStatic(SessionLocal.class);
+
+    private volatile boolean outOfMemory;
+
+    /** H2 passes the same text object at the start and at the end of a command. */
+    @Override
+    @SuppressWarnings("StringEquality")
+    public void setProgress(int state, String sql, long rows, long max) {
+        RunningCommand running = RunningCommand.innermost();
+        if (state == STATE_STATEMENT_START) {
+            starts(running, sql);
+        } else if (running != null && state == STATE_STATEMENT_END && running.sql == sql) {
+            running.end();
+        } else if (running != null
+                && state == STATE_STATEMENT_PROGRESS
+                && !(running.statement() instanceof Select select && select.isGroupQuery())) {
+            running.produced(rows);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("StringEquality")
+    public void exceptionThrown(SQLException e, String sql) {
+        if (SqlErrorConverter.isOutOfMemory(e)) {
+            outOfMemory = true;
+        }
+        RunningCommand running = RunningCommand.innermost();
+        if (running != null) {
+            running.failed(e);
+            if (running.sql == sql) {
+                running.end();
+            }
+        }
+    }
+
+    /**
+     * Returns whether a statement has exhausted the heap. H2 then closes its database. An ALTER TABLE continues on the closed database to
+     * clean up, and reports only the error of this attempt.
+     */
+    public boolean outOfMemory() {
+        return outOfMemory;
+    }
+
+    private static void starts(RunningCommand outer, String sql) {
+        SessionLocal session = (SessionLocal) SESSION.get();
+        Command command = session.getCurrentCommand();
+        if (command == null || (outer != null && outer.command == command)) {
+            // H2 repeats the running command after a conflict in a temporary table.
+            return;
+        }
+        if (outer != null && outer.streams) {
+            session.setLazyQueryExecution(false);
+        }
+        Prepared statement = CommandTree.first(command);
+        PreparedPlans.release(statement);
+        RunningCommand running = RunningCommand.begin(session, statement, command, sql);
+        if (running.statement() instanceof Insert insert) {
+            if (!session.isLazyQueryExecution() && QueryStreams.prepareInsert(insert)) {
+                session.setLazyQueryExecution(true);
+                running.streams = true;
+                running.onEnd = () -> session.setLazyQueryExecution(false);
+            }
+        } else if (running.statement() instanceof Select select) {
+            sortLockedRows(select);
+        } else if (statement instanceof ExecuteImmediate) {
+            replace(running, session, () -> runComputed(session, statement));
+        } else if (statement instanceof Set
+                && H2Fields.SETTING_TYPE.get(statement).equals(SetTypes.DATABASE_EVENT_LISTENER)) {
+            replace(running, session, () -> {
+                throw DbException.getUnsupportedException("DATABASE_EVENT_LISTENER; Flotilla needs its own listener");
+            });
+        }
+    }
+
+    /**
+     * Our indexes let a locking query use their order, so that it locks no rows beyond its limit. Without a limit it sorts its result,
+     * because a row may have changed before it was locked.
+     */
+    private static void sortLockedRows(Select select) {
+        if (select.getForUpdate() != null && select.getFetch() == null) {
+            H2Fields.SORTED_BY_INDEX.set(select, 0);
+        }
+    }
+
+    /** H2 would run the computed statement without a command, so it would be missing on the stack. */
+    private static long runComputed(SessionLocal session, Prepared immediate) {
+        String text = ((Expression) H2Fields.COMPUTED_TEXT.get(immediate))
+                .getValue(session)
+                .getString();
+        if (text == null) {
+            throw DbException.getInvalidValueException("SQL command", null);
+        }
+        Prepared computed = session.prepare(text);
+        if (computed.isQuery()) {
+            throw DbException.get(ErrorCode.SYNTAX_ERROR_2, text, "<not a query>");
+        }
+        return RunningCommand.run(
+                session,
+                computed,
+                () -> computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update());
+    }
+
+    /** Lets a command run other work this time. H2 reads the statement of the command after it has called the listener. */
+    private static void replace(RunningCommand running, SessionLocal session, LongSupplier work) {
+        if (!(running.command instanceof CommandContainer)) {
+            return;
+        }
+        Prepared original = CommandTree.first(running.command);
+        Prepared replacement = new NoOperation(session) {
+            @Override
+            public long update() {
+                return work.getAsLong();
+            }
+
+            @Override
+            public boolean isRetryable() {
+                return false;
+            }
+        };
+        replacement.setParameterList(original.getParameters());
+        H2Fields.PREPARED.set(running.command, replacement);
+        running.onEnd = () -> H2Fields.PREPARED.set(running.command, original);
+    }
+}

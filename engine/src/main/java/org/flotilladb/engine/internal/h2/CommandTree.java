@@ -1,0 +1,163 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.h2.command.Command;
+import org.h2.command.CommandContainer;
+import org.h2.command.Prepared;
+import org.h2.command.QueryScope;
+import org.h2.command.dml.ExecuteProcedure;
+import org.h2.command.dml.Explain;
+import org.h2.command.query.SelectGroups;
+import org.h2.engine.Procedure;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.Parameter;
+import org.h2.expression.ValueExpression;
+import org.h2.index.Index;
+import org.h2.index.QueryExpressionIndex;
+import org.h2.table.Column;
+import org.h2.table.QueryExpressionTable;
+import org.h2.table.Table;
+import org.h2.table.TableFilter;
+import org.h2.table.VirtualTable;
+
+/**
+ * The statements of a parsed command, and all their parts. H2's own visitors skip views, table functions, limits and the values of MERGE.
+ * So this class follows each field whose type is a part of a statement, which also finds the parts that a newer H2 adds. Stateless.
+ */
+public final class CommandTree {
+    private static final List<String> PACKAGES =
+            List.of(Command.class.getPackageName(), Expression.class.getPackageName());
+    private static final Set<Class<?>> OTHER_PARTS = Set.of(TableFilter.class, Column.class, Index.class);
+    /** The fields of these classes lead out of the statement, or to the state of an execution. */
+    private static final Set<Class<?>> NO_PARTS = Set.of(Command.class, QueryScope.class, SelectGroups.class);
+
+    private static final Set<Class<?>> LAST_CLASSES = Set.of(Object.class, Prepared.class, Table.class, Index.class);
+
+    private static final ClassValue<Field[]> PART_FIELDS = new ClassValue<>() {
+        @Override
+        protected Field[] computeValue(Class<?> owner) {
+            List<Field> found = new ArrayList<>();
+            for (Class<?> type = owner; !LAST_CLASSES.contains(type); type = type.getSuperclass()) {
+                for (Field field : type.getDeclaredFields()) {
+                    if (!Modifier.isStatic(field.getModifiers()) && holdsParts(field.getGenericType())) {
+                        field.setAccessible(true);
+                        found.add(field);
+                    }
+                }
+            }
+            return found.toArray(Field[]::new);
+        }
+    };
+
+    private CommandTree() {}
+
+    private static boolean holdsParts(Type type) {
+        if (type instanceof ParameterizedType collection) {
+            Type[] arguments = collection.getActualTypeArguments();
+            return holdsParts(arguments[arguments.length - 1]);
+        }
+        if (!(type instanceof Class<?> part) || part.isEnum() || NO_PARTS.contains(part)) {
+            return false;
+        }
+        return part.isArray()
+                ? holdsParts(part.getComponentType())
+                : OTHER_PARTS.contains(part)
+                        || Table.class.isAssignableFrom(part)
+                        || PACKAGES.stream().anyMatch(part.getPackageName()::startsWith);
+    }
+
+    /** Returns the first statement of a command. */
+    public static Prepared first(Command command) {
+        Object container = command instanceof CommandContainer ? command : H2Fields.COMMAND.get(command);
+        return (Prepared) H2Fields.PREPARED.get(container);
+    }
+
+    /** Returns the statements of a command that H2 has parsed. */
+    public static List<Prepared> statements(Command command) {
+        if (command instanceof CommandContainer) {
+            return List.of(first(command));
+        }
+        List<Prepared> all = new ArrayList<>(List.of(first(command)));
+        ((List<?>) H2Fields.LATER_COMMANDS.get(command)).forEach(later -> all.add((Prepared) later));
+        return all;
+    }
+
+    /** Returns whether H2 parses a part of the text only after it has run the statements before. */
+    public static boolean hasUnparsedRest(Command command) {
+        return !(command instanceof CommandContainer) && H2Fields.UNPARSED_REST.get(command) != null;
+    }
+
+    /** Returns the statement that EXECUTE or EXPLAIN ANALYZE runs, or else the statement itself. */
+    public static Prepared executed(Prepared statement) {
+        if (statement instanceof ExecuteProcedure) {
+            return executed(((Procedure) H2Fields.PROCEDURE.get(statement)).getPrepared());
+        }
+        return statement instanceof Explain explain && H2Fields.EXPLAIN_RUNS.isSet(explain)
+                ? executed(explain.getCommand())
+                : statement;
+    }
+
+    /**
+     * Visits a statement and its queries, expressions and tables, also those in views. Each is visited once, except columns. Constants and
+     * parameters are left out.
+     */
+    public static void visit(Prepared statement, Consumer<Object> visitor) {
+        Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        ArrayDeque<Object> open = new ArrayDeque<>();
+        open.add(statement);
+        while (!open.isEmpty()) {
+            Object part = open.remove();
+            if (part instanceof ExpressionColumn) {
+                visitor.accept(part);
+            } else if (seen.add(part)) {
+                visitor.accept(part);
+                if (hasParts(part)) {
+                    for (Field field : PART_FIELDS.get(part.getClass())) {
+                        add(H2Fields.read(field, part), open);
+                    }
+                }
+            }
+        }
+    }
+
+    /** The expressions of stored columns belong to their table, not to the statement. */
+    private static boolean hasParts(Object part) {
+        if (part instanceof Table) {
+            return part instanceof QueryExpressionTable || part instanceof VirtualTable;
+        }
+        if (part instanceof Column column) {
+            return column.getTable() == null;
+        }
+        return !(part instanceof Index) || part instanceof QueryExpressionIndex;
+    }
+
+    private static void add(Object value, ArrayDeque<Object> open) {
+        if (value == null || value instanceof ValueExpression || value instanceof Parameter) {
+            return;
+        }
+        if (value instanceof Object[] array) {
+            for (Object element : array) {
+                add(element, open);
+            }
+        } else if (value instanceof Collection<?> collection) {
+            collection.forEach(element -> add(element, open));
+        } else if (value instanceof Map<?, ?> map) {
+            add(map.values(), open);
+        } else {
+            open.add(value);
+        }
+    }
+}

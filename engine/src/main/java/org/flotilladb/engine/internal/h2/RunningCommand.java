@@ -1,0 +1,267 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.command.Command;
+import org.h2.command.Prepared;
+import org.h2.engine.SessionLocal;
+import org.h2.mvstore.db.MVTable;
+import org.h2.table.Table;
+
+/**
+ * A statement that H2 runs now. The statements of triggers, functions and scripts form a stack above the one that has caused them. The
+ * stack belongs to the thread, because H2 passes no session to some of the methods that need it. {@link CommandListener} maintains it.
+ */
+public final class RunningCommand {
+    /** The modification number that makes H2 run a subquery again. */
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private static final ThreadLocal<RunningCommand> INNERMOST = new ThreadLocal<>();
+
+    /** Null for the bottom of a stack, which stands for the call of the driver and has no statement. */
+    private final SessionLocal session;
+
+    private final RunningCommand outer;
+    private final Prepared statement;
+    /** Null if H2 runs the statement without a command of its own. */
+    final Command command;
+
+    final String sql;
+    /** Undoes what {@link CommandListener} has changed for this execution, or null. */
+    Runnable onEnd;
+    /** Whether the engine, not the user, has switched on lazy execution for this statement. */
+    boolean streams;
+
+    /** H2 reuses the result of a subquery if its tables have no higher modification number than this. */
+    private long dataId;
+
+    private boolean hasRead;
+    private final List<Table> written = new ArrayList<>(0);
+    /** What the reads of the statement see of the write buffer. Null: all. */
+    private ReadScope scope;
+
+    /** For the bottom: the rows after which a query is cancelled. */
+    private long maxRows = Long.MAX_VALUE;
+
+    private boolean exceedsRows;
+    /** For the bottom: the last refusal of a read, which a function may have caught. */
+    private KeySpaceException refusal;
+
+    /**
+     * A change of a table's rows, or with a null table the checks of one row.
+     *
+     * @param mark the position in the write buffer of the transaction when the change began
+     */
+    private record ReadScope(ReadScope outer, Table table, KeyTransaction transaction, long mark) {}
+
+    private static final ReadScope ROW_CHECKS = new ReadScope(null, null, null, -1);
+
+    private RunningCommand(
+            RunningCommand outer, SessionLocal session, Prepared statement, Command command, String sql) {
+        this.outer = outer;
+        this.session = session;
+        this.statement = statement;
+        this.command = command;
+        this.sql = sql;
+    }
+
+    // ---- the stack --------------------------------------------------------------------------------------------------
+
+    /** Begins an empty stack for a call of the driver, which a function of another session may make. {@link #end} ends it. */
+    public static RunningCommand beginCall() {
+        RunningCommand bottom = new RunningCommand(INNERMOST.get(), null, null, null, null);
+        INNERMOST.set(bottom);
+        return bottom;
+    }
+
+    static RunningCommand begin(SessionLocal session, Prepared statement, Command command, String sql) {
+        RunningCommand running =
+                new RunningCommand(INNERMOST.get(), session, CommandTree.executed(statement), command, sql);
+        running.dataId = session.getDatabase().getNextModificationDataId();
+        H2Fields.STATEMENT_DATA_ID.set(session, running.dataId);
+        INNERMOST.set(running);
+        return running;
+    }
+
+    /** Runs a parsed statement that has no command. */
+    public static <T> T run(SessionLocal session, Prepared statement, Supplier<T> work) {
+        RunningCommand running = begin(session, statement, null, null);
+        try {
+            return work.get();
+        } finally {
+            running.end();
+        }
+    }
+
+    /** Removes this statement from the stack, and all above it whose end H2 has not reported. */
+    public void end() {
+        for (RunningCommand each = INNERMOST.get(); each != null && each != outer; each = each.outer) {
+            if (each.onEnd != null) {
+                each.onEnd.run();
+            }
+        }
+        INNERMOST.set(outer);
+    }
+
+    /** Returns the innermost statement of this thread, or null. */
+    static RunningCommand innermost() {
+        RunningCommand running = INNERMOST.get();
+        return running == null || running.session == null ? null : running;
+    }
+
+    /** Returns the innermost statement of this thread if it belongs to the session, or null. */
+    public static RunningCommand of(SessionLocal session) {
+        RunningCommand running = INNERMOST.get();
+        return running != null && running.session == session ? running : null;
+    }
+
+    /** Returns whether this thread runs such a statement, directly or through others. */
+    static boolean any(Predicate<Prepared> test) {
+        for (RunningCommand each = innermost(); each != null && each.session != null; each = each.outer) {
+            if (test.test(each.statement)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    public Prepared statement() {
+        return statement;
+    }
+
+    public Command command() {
+        return command;
+    }
+
+    /** Returns whether another statement of the session has caused this one. */
+    public boolean isNested() {
+        return outer != null && outer.session == session;
+    }
+
+    /** Returns true once, at the first access of the statement to the key space. */
+    public boolean beginsToRead() {
+        boolean begins = !hasRead;
+        hasRead = true;
+        return begins;
+    }
+
+    // ---- what a statement sees --------------------------------------------------------------------------------------
+
+    /** From now on the statement reads the write buffer as it is now. A cascade is a change within a change. */
+    public void changeBegins(Table table, KeyTransaction transaction) {
+        scope = new ReadScope(scope, table, transaction, transaction.mark());
+    }
+
+    public void changeEnds(Table table) {
+        if (isChanging(table)) {
+            scope = scope.outer;
+        }
+    }
+
+    public boolean isChanging(Table table) {
+        return scope != null && scope.table == table;
+    }
+
+    /** Runs the checks or triggers of a row, which see all writes of the transaction. */
+    public static boolean seeingAllWrites(SessionLocal session, BooleanSupplier checks) {
+        RunningCommand running = of(session);
+        if (running == null) {
+            return checks.getAsBoolean();
+        }
+        ReadScope before = running.scope;
+        running.scope = ROW_CHECKS;
+        try {
+            return checks.getAsBoolean();
+        } finally {
+            running.scope = before;
+        }
+    }
+
+    /** Records a write of this statement, which is also one of the statements that have caused it. */
+    public void writes(Table table) {
+        for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
+            if (!each.written.contains(table)) {
+                each.written.add(table);
+            }
+        }
+    }
+
+    /** Returns the position in the write buffer up to which a read of the table sees writes, or -1 for all. */
+    public long readsUpTo(Table table, KeyTransaction transaction) {
+        boolean hides = scope != null
+                && scope.transaction == transaction
+                && transaction.mark() > scope.mark
+                && written.contains(table);
+        return hides ? scope.mark : -1;
+    }
+
+    /**
+     * Implements {@link Table#getMaxDataModificationId}, so that H2 reuses a subquery within one statement. Before the first read, H2 asks
+     * for the query of the statement itself, and would keep its whole result on the heap.
+     */
+    public static long modificationId(Table table) {
+        RunningCommand running = innermost();
+        if (running == null || !running.hasRead) {
+            return NEVER;
+        }
+        boolean changes = running.scope == null ? running.written.contains(table) : running.scope.table == null;
+        return changes ? NEVER : running.dataId;
+    }
+
+    /**
+     * Makes H2 forget the results of earlier statements for temporary tables. It would reuse them although a parameter in a WITH clause has
+     * changed (issue 4228 of H2).
+     */
+    public static void forgetResults(Iterable<Table> tables) {
+        for (Table table : tables) {
+            if (table instanceof MVTable temporary) {
+                temporary.setModificationDataId(table.getDatabase().getNextModificationDataId());
+            }
+        }
+    }
+
+    // ---- the call of the driver -------------------------------------------------------------------------------------
+
+    private RunningCommand bottom() {
+        RunningCommand each = this;
+        while (each.session != null && each.outer != null) {
+            each = each.outer;
+        }
+        return each;
+    }
+
+    /** Cancels the queries of this call that produce more rows. */
+    public void limitRows(long rows) {
+        maxRows = rows;
+    }
+
+    public boolean exceedsRows() {
+        return exceedsRows;
+    }
+
+    void produced(long rows) {
+        RunningCommand call = bottom();
+        if (rows > call.maxRows) {
+            call.exceedsRows = true;
+            session.cancel();
+        }
+    }
+
+    /** Returns the error of a statement in this call that must read again, or null. */
+    public KeySpaceException refusal() {
+        return refusal;
+    }
+
+    void failed(SQLException e) {
+        KeySpaceException cause = SqlErrorConverter.find(e, KeySpaceException.class);
+        if (cause != null && cause.kind() == KeySpaceException.Kind.READ_AGAIN) {
+            bottom().refusal = cause;
+        }
+    }
+}

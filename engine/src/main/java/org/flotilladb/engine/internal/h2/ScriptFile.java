@@ -1,0 +1,62 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import org.h2.command.Prepared;
+import org.h2.command.dml.RunScriptCommand;
+import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
+import org.h2.util.ScriptReader;
+
+/** The statements in the file of RUNSCRIPT, which H2 opens, decrypts and splits. Used by one thread. */
+public final class ScriptFile implements AutoCloseable {
+    private static final char BYTE_ORDER_MARK = '\ufeff';
+
+    private final Prepared command;
+    private final ScriptReader reader;
+
+    /** Opens the file of a statement for which {@link #canRead} is true. */
+    public ScriptFile(SessionLocal session, String sql) {
+        session.getUser().checkAdmin();
+        command = session.prepare(sql);
+        boolean isOpen = false;
+        try {
+            call("openInput", H2Fields.SCRIPT_CHARSET.get(command));
+            BufferedReader text = (BufferedReader) H2Fields.SCRIPT_READER.get(command);
+            text.mark(1);
+            if (text.read() != BYTE_ORDER_MARK) {
+                text.reset();
+            }
+            reader = new ScriptReader(text);
+            isOpen = true;
+        } catch (IOException e) {
+            throw DbException.convertIOException(e, null);
+        } finally {
+            if (!isOpen) {
+                close();
+            }
+        }
+    }
+
+    /** Returns whether the statements of the file mean the same if they are sent one by one. */
+    public static boolean canRead(Prepared statement) {
+        return statement instanceof RunScriptCommand
+                && statement.getParameters().isEmpty()
+                && !H2Fields.SCRIPT_HAS_QUIRKS.isSet(statement)
+                && !H2Fields.SCRIPT_HAS_VARIABLE_BINARY.isSet(statement);
+    }
+
+    /** Returns the next statement, or null at the end. */
+    public String next() {
+        return reader.readStatement();
+    }
+
+    @Override
+    public void close() {
+        call("closeIO");
+    }
+
+    private void call(String method, Object... arguments) {
+        H2Fields.call(H2Fields.method(RunScriptCommand.class.getSuperclass(), method), command, arguments);
+    }
+}

@@ -1,0 +1,88 @@
+package org.flotilladb.engine.internal.session;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.flotilladb.engine.internal.statement.StatementAnalyzer;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+
+/** The descriptions of the last statements on one connection of H2. Used by the thread of the session. */
+final class KnownStatements {
+    private static final int MAX_TEXTS = 1024;
+    /** Longer texts have literals and are rarely repeated. */
+    private static final int MAX_CHARS = 8192;
+
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null);
+
+    /** @param reads how earlier executions have read; null unless the statement is a query */
+    record Known(StatementDescription description, NewestReadExecutor.ReadHistory reads) {}
+
+    private final JdbcConnection h2;
+    private final SessionLocal session;
+    private final Map<String, Known> recent = new LinkedHashMap<>(16, 0.75f, true);
+    private String lastSql;
+    private Known last;
+    /** H2 raises these numbers when a text may mean something else. */
+    private long catalogId;
+
+    private int sessionId;
+
+    KnownStatements(JdbcConnection h2) {
+        this.h2 = h2;
+        this.session = (SessionLocal) h2.getSession();
+    }
+
+    /** Returns null if the text must be described. Compares by identity first: prepared statements pass the same object each time. */
+    @SuppressWarnings("StringEquality")
+    Known find(String sql) {
+        if (sql == null) {
+            return NO_TEXT;
+        }
+        long catalogIdNow = session.getDatabase().getModificationMetaId();
+        if (catalogId != catalogIdNow || sessionId != session.getModificationId()) {
+            recent.clear();
+            last = null;
+            catalogId = catalogIdNow;
+            sessionId = session.getModificationId();
+        }
+        if (sql != lastSql || last == null) {
+            last = sql.length() > MAX_CHARS ? null : recent.get(sql);
+            lastSql = sql;
+        }
+        return last;
+    }
+
+    /** The caller has passed the gate of the mirror. */
+    Known get(String sql) {
+        if (find(sql) != null) {
+            return sql == null ? NO_TEXT : last;
+        }
+        StatementDescription description = StatementAnalyzer.describe(h2, sql);
+        boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
+        Known known = new Known(description, isQuery ? new NewestReadExecutor.ReadHistory() : null);
+        // The analyzer may have extended the search path and restored it.
+        sessionId = session.getModificationId();
+        lastSql = sql;
+        last = known;
+        if (sql.length() <= MAX_CHARS && isLasting(description)) {
+            recent.put(sql, known);
+            if (recent.size() > MAX_TEXTS) {
+                recent.remove(recent.keySet().iterator().next());
+            }
+        }
+        return known;
+    }
+
+    /** An error may have a passing cause, and the user's rights for DDL are checked by the parser each time. */
+    private static boolean isLasting(StatementDescription description) {
+        return description.ddl() == null && description.kind() != StatementDescription.Kind.INVALID;
+    }
+
+    /** Called after each call of the driver. */
+    void statementEnds() {
+        if (last != null && !isLasting(last.description)) {
+            last = null;
+        }
+    }
+}

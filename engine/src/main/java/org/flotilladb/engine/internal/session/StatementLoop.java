@@ -1,0 +1,306 @@
+package org.flotilladb.engine.internal.session;
+
+import java.sql.SQLException;
+import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.catalog.ConflictBackoff;
+import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.h2.ReadExplanations;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.session.KnownStatements.Known;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
+
+/**
+ * The attempts to run one statement: on the newest versions, at a timestamp, on another mirror or as a job. A statement runs again only if
+ * nothing of it was committed or is left in a transaction. Used once, by the thread of the session.
+ */
+final class StatementLoop<T> {
+    private static final int MAX_ATTEMPTS = 64;
+    private static final int MAX_STALE_ATTEMPTS = 20;
+
+    private final FlotillaDatabase database;
+    private final MirrorConnection connection;
+    private final StatementRunner runner;
+    private final String sql;
+    private final SqlWork<T> work;
+    /** Whether the work only prepares the statement, and so needs nothing but the newest catalog. */
+    private final boolean onlyPrepares;
+
+    private StatementDescription description;
+    /** Null unless the statement may change the catalog. */
+    private DdlRoute route;
+
+    private int failures;
+
+    StatementLoop(
+            MirrorConnection connection, StatementRunner runner, String sql, SqlWork<T> work, boolean onlyPrepares) {
+        this.database = connection.mirror().owner();
+        this.connection = connection;
+        this.runner = runner;
+        this.sql = sql;
+        this.work = work;
+        this.onlyPrepares = onlyPrepares;
+    }
+
+    /** Returns what the last attempt has found the statement to be, or null before. */
+    StatementDescription description() {
+        return description;
+    }
+
+    /** Describes the statement on the present mirror, which may be outdated. */
+    StatementDescription describe() throws SQLException {
+        Known known = connection.statements().find(sql);
+        if (known != null) {
+            description = known.description();
+            return description;
+        }
+        DdlGate.Pass pass = enterGate();
+        try {
+            return described().description();
+        } catch (DbException e) {
+            throw e.getSQLException();
+        } finally {
+            state().pass().passes(null, null);
+            pass.leave();
+        }
+    }
+
+    private Known described() {
+        Known known = connection.statements().get(sql);
+        description = known.description();
+        return known;
+    }
+
+    /** One attempt to run the statement. */
+    private static final class Attempt {
+        /** Whether the transaction ends with the statement. */
+        private final boolean single;
+
+        private SessionState state;
+        private long commits;
+        /** Whether the transaction had no writes before the statement. */
+        private boolean alone;
+        /** Whether no transaction was open before the statement. */
+        private boolean first;
+
+        private DdlGate.Pass pass;
+
+        Attempt(boolean single, SessionState state) {
+            this.single = single;
+            this.state = state;
+            this.commits = state.commits();
+        }
+
+        /** Called when the session is on the mirror where the statement runs. */
+        void begins(SessionState onMirror) {
+            state = onMirror;
+            commits = state.commits();
+            alone = !state.hasWrites();
+            first = !state.inTransaction();
+        }
+
+        boolean hasCommitted() {
+            return state.commits() != commits;
+        }
+    }
+
+    /** Runs the statement after {@link #describe}. */
+    T run() throws SQLException {
+        while (true) {
+            if (description.has(Trait.PREPARES_COMMIT)) {
+                throw SqlErrorConverter.twoPhaseCommit();
+            }
+            if (needsRoute()) {
+                route = new DdlRoute(connection, sql, description);
+            }
+            if (route != null && route.runsAsJob()) {
+                return work.run(ReplacedText.done(0, connection.h2()));
+            }
+            Attempt attempt = new Attempt(h2().getAutoCommit(), state());
+            attempt.pass = enterGate();
+            try {
+                Known known = described();
+                if (onlyPrepares && runner.newest().isMirrorNewest()) {
+                    return runner.prepare(description, work);
+                }
+                RemoteReadReason refusal = null;
+                if (!onlyPrepares && known.reads() != null && failures == 0 && route == null) {
+                    NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, work);
+                    refusal = local.refusal();
+                    if (refusal == null) {
+                        return local.result();
+                    }
+                    database.keySpace().countRemoteQuery(refusal);
+                }
+                enterNewestMirror(attempt);
+                described();
+                if (!needsRoute()) {
+                    return runAtTimestamp(attempt, refusal);
+                }
+            } catch (SQLException e) {
+                prepareNextAttempt(e, attempt);
+            } catch (KeySpaceException e) {
+                throw surfaced(SqlErrorConverter.convert(e).getSQLException(), attempt);
+            } catch (DbException e) {
+                throw surfaced(e.getSQLException(), attempt);
+            } catch (OutOfMemoryError e) {
+                throw surfaced(DbException.convert(e).getSQLException(), attempt);
+            } finally {
+                state().checks().forget();
+                state().dropPrepared();
+                state().pass().passes(null, null);
+                connection.statementEnded();
+                if (route != null) {
+                    database.publish(mirror());
+                }
+                attempt.pass.leave();
+            }
+        }
+    }
+
+    /** An outdated mirror may have failed to parse a DDL statement. */
+    private boolean needsRoute() {
+        return route == null && description.ddl() != null && !onlyPrepares;
+    }
+
+    private T runAtTimestamp(Attempt attempt, RemoteReadReason refusal) throws SQLException {
+        attempt.begins(state());
+        if (onlyPrepares) {
+            return runner.prepare(description, work);
+        }
+        if (route != null) {
+            route.statement().isDescribedBy(description);
+        }
+        if (description.has(Trait.EXPLAINS_EXECUTION)) {
+            ReadExplanations.begin(refusal);
+        }
+        T result = runner.run(sql, description, work, attempt.single && failures == 0);
+        attempt.state.statementEnds(h2(), true);
+        connection.namedStatements().ran(sql, description);
+        if (attempt.pass.defines() && mirror().closedByH2()) {
+            throw SqlErrorConverter.shutDown();
+        }
+        return result;
+    }
+
+    /** Passes the gate of the current mirror, or of the one that the route of a DDL statement selects. */
+    private DdlGate.Pass enterGate() throws SQLException {
+        try {
+            DdlGate.Pass pass =
+                    route != null ? route.enter() : mirror().gate().enter(state().inTransaction(), h2()::checkCanceled);
+            state().pass().passes(pass, route == null ? null : route.statement());
+            return pass;
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
+    }
+
+    /** Moves to the newest mirror if no transaction is open. A DDL statement may run there, so the session passes its gate, too. */
+    private void enterNewestMirror(Attempt attempt) throws SQLException {
+        CatalogMirror entered = mirror();
+        connection.statementBegins();
+        while (mirror() != entered) {
+            state().dropPrepared();
+            attempt.pass.leave();
+            attempt.pass = enterGate();
+            entered = mirror();
+            connection.statementBegins();
+        }
+    }
+
+    /** Returns if the statement can run again after an error. Otherwise throws the error for the user. */
+    private void prepareNextAttempt(SQLException e, Attempt attempt) throws SQLException {
+        SessionState state = attempt.state;
+        failures++;
+        if (mirror().closedByH2()) {
+            connection.transactionEnded();
+            boolean undone = !attempt.hasCommitted();
+            state.abandon();
+            if (SqlErrorConverter.isOutOfMemory(e) || (attempt.pass.defines() && mirror().closedByOutOfMemory())) {
+                throw SqlErrorConverter.outOfMemory(undone, e);
+            }
+            // No other statement runs next to a DDL statement. So the DDL statement itself has shut H2 down.
+            throw attempt.pass.defines()
+                    ? SqlErrorConverter.shutDown()
+                    : SqlErrorConverter.closedUnderStatement(undone, e);
+        }
+        state().statementEnds(h2(), false);
+        if (route != null && route.statement().continuesAfter(e)) {
+            return;
+        }
+        if (!attempt.single
+                && attempt.alone
+                && state.inTransaction()
+                && SqlErrorConverter.kind(e) == KeySpaceException.Kind.STALE_SCHEMA
+                && !h2().hasPendingTransaction()
+                && (attempt.first || TransactionModes.readsCommitted(h2()))) {
+            // The transaction has only read, and needs no snapshot. It can begin again with the newer catalog.
+            connection.h2().rollback();
+        }
+        boolean undone = attempt.alone && !state.inTransaction() && !attempt.hasCommitted();
+        if (!undone || !canRunAgain(e, attempt.single)) {
+            throw surfaced(e, attempt);
+        }
+        state.given().takeBack();
+        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
+            state.locks().contended();
+        }
+        ConflictBackoff.pause(failures);
+    }
+
+    private boolean canRunAgain(SQLException e, boolean single) {
+        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        if (kind == KeySpaceException.Kind.STALE_SCHEMA) {
+            return failures < MAX_STALE_ATTEMPTS;
+        }
+        if (kind == KeySpaceException.Kind.CONFLICT) {
+            return single && failures < MAX_ATTEMPTS;
+        }
+        return failures == 1 && SqlErrorConverter.missesObject(e) && hasNewerCatalog();
+    }
+
+    /** Returns whether the catalog has changed and this process has received no newer epoch so far. */
+    private boolean hasNewerCatalog() {
+        try {
+            long epochBefore = database.keySpace().catalogEpoch(true);
+            return !database.transactions()
+                    .read(reader -> mirror().catalogVersion().isCurrent(reader, epochBefore));
+        } catch (KeySpaceException e) {
+            return false;
+        }
+    }
+
+    /** If the heap was exhausted, rolls back the transaction, because H2 may have undone only a part of the statement. */
+    private SQLException surfaced(SQLException e, Attempt attempt) {
+        if (!SqlErrorConverter.isOutOfMemory(e)) {
+            return SqlErrorConverter.surfaced(e);
+        }
+        SQLException surfaced = SqlErrorConverter.outOfMemory(!attempt.hasCommitted(), e);
+        try {
+            connection.rollback();
+        } catch (SQLException | DbException | KeySpaceException failure) {
+            surfaced.addSuppressed(failure);
+        }
+        return surfaced;
+    }
+
+    private SessionLocal h2() {
+        return connection.session();
+    }
+
+    private SessionState state() {
+        return connection.state();
+    }
+
+    private CatalogMirror mirror() {
+        return connection.mirror();
+    }
+}

@@ -1,0 +1,267 @@
+package org.flotilladb.engine.internal.statement;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.SqlText;
+import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.FunctionPath;
+import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.h2.ScriptFile;
+import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
+import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.h2.api.ErrorCode;
+import org.h2.command.Command;
+import org.h2.command.CommandInterface;
+import org.h2.command.Prepared;
+import org.h2.command.ddl.AlterTable;
+import org.h2.command.ddl.AlterTableAlterColumn;
+import org.h2.command.ddl.CreateIndex;
+import org.h2.command.ddl.CreateTable;
+import org.h2.command.ddl.CreateTableData;
+import org.h2.command.ddl.DeallocateProcedure;
+import org.h2.command.ddl.DefineCommand;
+import org.h2.command.ddl.PrepareProcedure;
+import org.h2.command.dml.Call;
+import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.dml.Delete;
+import org.h2.command.dml.ExecuteImmediate;
+import org.h2.command.dml.Explain;
+import org.h2.command.dml.Insert;
+import org.h2.command.dml.NoOperation;
+import org.h2.command.dml.RunScriptCommand;
+import org.h2.command.dml.ScriptCommand;
+import org.h2.command.dml.TransactionCommand;
+import org.h2.command.dml.Update;
+import org.h2.command.query.ForUpdate;
+import org.h2.command.query.Query;
+import org.h2.command.query.Select;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.Parameter;
+import org.h2.expression.condition.Comparison;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.message.DbException;
+import org.h2.table.Table;
+import org.jspecify.annotations.Nullable;
+
+/** Lets H2 parse a text, and describes the result. H2's cache keeps most commands for the execution that follows. Used once. */
+public final class StatementAnalyzer {
+    private static final Set<Integer> SHUTDOWNS = Set.of(
+            CommandInterface.SHUTDOWN,
+            CommandInterface.SHUTDOWN_IMMEDIATELY,
+            CommandInterface.SHUTDOWN_COMPACT,
+            CommandInterface.SHUTDOWN_DEFRAG);
+
+    private final SessionLocal session;
+    private final String sql;
+    private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+    private final StatementParts parts;
+    private @Nullable StatementText text;
+    private @Nullable DdlKind ddl;
+
+    private StatementAnalyzer(SessionLocal session, String sql) {
+        this.session = session;
+        this.sql = sql;
+        this.parts = new StatementParts(session, traits);
+    }
+
+    /**
+     * Describes a text that the guard against Java code has allowed. No DDL statement of another session may run on the mirror meanwhile.
+     *
+     * @throws DbException if the statement is cancelled. Other errors occur again when it is executed
+     */
+    public static StatementDescription describe(JdbcConnection h2, String sql) {
+        StatementAnalyzer analyzer = new StatementAnalyzer((SessionLocal) h2.getSession(), sql);
+        try {
+            return analyzer.describe(h2);
+        } catch (SQLException | DbException e) {
+            DbException error = DbException.convert(e);
+            if (error.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
+                throw error;
+            }
+            return analyzer.invalid();
+        }
+    }
+
+    /** Describes a text that H2 must not parse. */
+    public static StatementDescription unparsed(SessionLocal session, @Nullable String sql) {
+        return sql == null ? StatementDescription.NONE : new StatementAnalyzer(session, sql).invalid();
+    }
+
+    private StatementDescription invalid() {
+        set(Trait.AUDITED, text().hasDefinition());
+        return result(Kind.INVALID, List.of());
+    }
+
+    /** Most statements need no tokens, so the searches in the text only decide whether to read them. */
+    private StatementDescription describe(JdbcConnection h2) throws SQLException {
+        set(
+                Trait.CALLS_ADMIN_FUNCTION,
+                SqlText.contains(sql, StatementText.FUNCTION_PREFIX) && text().callsAdminFunction());
+        int semicolon = sql.indexOf(';');
+        if (semicolon >= 0 && semicolon < sql.length() - 1) {
+            set(Trait.PREPARES_COMMIT, text().preparesCommit());
+            List<String> texts = text().parts();
+            if (texts.size() > 1) {
+                return result(Kind.PARTS, texts);
+            }
+        }
+        try (FunctionPath path = traits.contains(Trait.CALLS_ADMIN_FUNCTION) ? new FunctionPath(session) : null;
+                CommandInterface command = session.prepareCommand(h2.nativeSQL(sql))) {
+            List<Prepared> statements = CommandTree.statements((Command) command);
+            boolean hidesRest = CommandTree.hasUnparsedRest((Command) command);
+            return statements.size() == 1 && !hidesRest ? single(statements.get(0)) : several(statements, hidesRest);
+        }
+    }
+
+    private StatementDescription several(List<Prepared> statements, boolean hidesRest) {
+        statements.forEach(statement -> parts.add(CommandTree.executed(statement)));
+        if (text().hasDefinition()) {
+            defines(DdlKind.SCRIPT);
+        } else if (hidesRest) {
+            parts.tables.addAll(TemporaryTableCopier.global(session.getDatabase()));
+        }
+        return result(Kind.OTHER, List.of());
+    }
+
+    private StatementDescription single(Prepared written) {
+        Prepared statement = CommandTree.executed(written);
+        set(Trait.EXPLAINS_EXECUTION, written instanceof Explain && written != statement);
+        if (statement instanceof Explain) {
+            return result(Kind.QUERY, List.of());
+        }
+        if (statement instanceof PrepareProcedure || statement instanceof DeallocateProcedure) {
+            return result(statement instanceof PrepareProcedure ? Kind.PREPARE : Kind.DEALLOCATE, List.of((String)
+                    H2Fields.PROCEDURE_NAME.get(statement)));
+        }
+        if (ScriptFile.canRead(written)) {
+            traits.add(Trait.AUDITED);
+            return result(Kind.SCRIPT_FILE, List.of());
+        }
+        parts.add(statement);
+        Kind kind = Kind.OTHER;
+        if (statement instanceof Query || statement instanceof Call) {
+            kind = Kind.QUERY;
+            query(statement);
+        } else if (statement instanceof DataChangeStatement change) {
+            kind = change(change);
+        } else if (statement instanceof DefineCommand definition && written == statement) {
+            definition(definition);
+        } else {
+            other(statement);
+        }
+        return result(kind, List.of());
+    }
+
+    private void query(Prepared query) {
+        set(
+                Trait.LOCKS_TABLE,
+                query instanceof Select select
+                        && select.getForUpdate() == ForUpdate.DEFAULT
+                        && select.getCondition() == null
+                        && select.getFetch() == null
+                        && parts.filters == 1);
+        if (parts.queries <= 1 && parts.tables.isEmpty() && !parts.generatesRows) {
+            parts.evaluatesOnce(SequenceRequest.Values.ONE);
+        }
+    }
+
+    private Kind change(DataChangeStatement change) {
+        if (change instanceof Update || change instanceof Delete) {
+            if (parts.queries == 0 && parts.filters == 1 && H2Fields.WRITE_LIMIT.get(change) == null) {
+                traits.add(Trait.WRITES_PLAINLY);
+                set(Trait.WRITES_BY_KEY, comparesColumnWithValue(H2Fields.WRITE_CONDITION.get(change)));
+            }
+            return change instanceof Update ? Kind.UPDATE : Kind.DELETE;
+        }
+        set(Trait.COPIES_ROWS, parts.filters > 0);
+        if (change instanceof Insert
+                && !H2Fields.INSERT_IGNORES.isSet(change)
+                && H2Fields.INSERT_UPDATES.get(change) == null) {
+            set(Trait.ONLY_INSERTS, !traits.contains(Trait.WRITES_IN_QUERY));
+            if (parts.queries == 0) {
+                parts.evaluatesOnce(SequenceRequest.Values.ONE_BEFORE_WAITING);
+            }
+        }
+        return Kind.INSERT;
+    }
+
+    private static boolean comparesColumnWithValue(@Nullable Object condition) {
+        if (!(condition instanceof Comparison comparison)
+                || !H2Fields.COMPARE_TYPE.get(comparison).equals(Comparison.EQUAL)) {
+            return false;
+        }
+        Expression value = comparison.getSubexpression(1);
+        return comparison.getSubexpression(0) instanceof ExpressionColumn
+                && (value instanceof Parameter || value.isConstant());
+    }
+
+    private void definition(DefineCommand statement) {
+        DdlKind kind = DdlKind.of(statement);
+        defines(kind);
+        boolean readsRows = statement instanceof AlterTable
+                || statement instanceof AlterTableAlterColumn
+                || statement instanceof CreateIndex;
+        if (statement instanceof CreateTable) {
+            traits.add(Trait.CREATES_TABLE);
+            set(Trait.USES_DEFAULT_ENGINE, ((CreateTableData) H2Fields.TABLE_DATA.get(statement)).tableEngine == null);
+            readsRows = H2Fields.TABLE_QUERY.get(statement) != null;
+        }
+        set(Trait.ADDS_COLUMN_IF_MISSING, statement instanceof AlterTableAlterColumn && kind == DdlKind.CONDITIONAL);
+        set(
+                Trait.CAN_BE_JOB,
+                readsRows
+                        && (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
+                        && statement.getParameters().isEmpty()
+                        && !parts.readsSession
+                        && !traits.contains(Trait.WRITES_IN_QUERY)
+                        && parts.tables.stream().noneMatch(Table::isTemporary));
+    }
+
+    private void other(Prepared statement) {
+        if (statement instanceof ScriptCommand) {
+            traits.add(Trait.SHOWS_SEQUENCES);
+        } else if (statement instanceof NoOperation) {
+            // ALTER TABLE IF EXISTS and others that find nothing to change.
+            set(Trait.AUDITED, text().hasDefinition());
+        } else if (statement instanceof TransactionCommand && !SHUTDOWNS.contains(statement.getType())) {
+            set(Trait.PREPARES_COMMIT, statement.getType() == CommandInterface.PREPARE_COMMIT);
+        } else if (statement instanceof TransactionCommand
+                || statement instanceof DefineCommand
+                || statement instanceof ExecuteImmediate
+                || statement instanceof RunScriptCommand) {
+            defines(DdlKind.SCRIPT);
+        }
+    }
+
+    private void defines(DdlKind kind) {
+        ddl = kind;
+        traits.add(Trait.AUDITED);
+        List<Table> temporaries = new ArrayList<>(session.getLocalTempTables());
+        temporaries.addAll(TemporaryTableCopier.global(session.getDatabase()));
+        temporaries.removeIf(table -> kind != DdlKind.SCRIPT && !text().hasName(table.getName()));
+        parts.tables.addAll(temporaries);
+    }
+
+    private void set(Trait trait, boolean applies) {
+        if (applies) {
+            traits.add(trait);
+        }
+    }
+
+    private StatementText text() {
+        if (text == null) {
+            text = new StatementText(sql, session.getMode());
+        }
+        return text;
+    }
+
+    private StatementDescription result(Kind kind, List<String> texts) {
+        return new StatementDescription(kind, traits, parts.tables, ddl, parts.sequenceRequest(), texts);
+    }
+}

@@ -1,0 +1,108 @@
+package org.flotilladb.engine.internal.statement;
+
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.h2.table.Table;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a text does when it is executed. It refers to the objects of one mirror, and is valid until the catalog of this mirror or a setting
+ * of the session changes. Immutable.
+ *
+ * @param tables the tables that the statement uses, also through views. For a DDL statement also the temporary tables that it may name
+ * @param ddl null unless the statement may change the catalog
+ * @param sequences null if the statement takes no values from sequences, except through defaults of columns, functions and triggers
+ * @param parts for {@link Kind#PARTS}, the texts that run one after the other; for PREPARE and DEALLOCATE, the name; otherwise empty
+ */
+public record StatementDescription(
+        Kind kind,
+        Set<Trait> traits,
+        List<Table> tables,
+        @Nullable DdlKind ddl,
+        @Nullable SequenceRequest sequences,
+        List<String> parts) {
+
+    /** Describes work without a text, such as a call of the metadata. */
+    public static final StatementDescription NONE =
+            new StatementDescription(Kind.OTHER, Set.of(), List.of(), null, null, List.of());
+
+    /** The kinds of texts. */
+    public enum Kind {
+        QUERY,
+        /** INSERT and MERGE. */
+        INSERT,
+        UPDATE,
+        DELETE,
+        /** Several statements with DDL among them. */
+        PARTS,
+        /** RUNSCRIPT whose statements can run one by one. */
+        SCRIPT_FILE,
+        PREPARE,
+        DEALLOCATE,
+        /** H2 cannot parse the text with this catalog. */
+        INVALID,
+        OTHER
+    }
+
+    /** What a statement may do besides reading tables. */
+    public enum Trait {
+        /** FOR UPDATE, also in a subquery. */
+        LOCKS_ROWS,
+        /** It locks all rows of one table and does nothing else, as migration tools do. */
+        LOCKS_TABLE,
+        /** It changes data within a query, which H2 does not undo after an error. */
+        WRITES_IN_QUERY,
+        /** It assigns a variable, or runs code that may have an effect. It must not run twice without need. */
+        HAS_EFFECTS,
+        /** It calls a function of the schema FLOTILLA. */
+        CALLS_ADMIN_FUNCTION,
+        SHOWS_SEQUENCES,
+        /** One INSERT that fails if a row exists. */
+        ONLY_INSERTS,
+        /** It inserts the rows of a query. */
+        COPIES_ROWS,
+        /** One UPDATE or DELETE that reads only the rows of its table, without a limit. */
+        WRITES_PLAINLY,
+        /** The only condition of such a statement compares a column with a value. */
+        WRITES_BY_KEY,
+        /** It begins a two-phase commit, which Flotilla rejects. */
+        PREPARES_COMMIT,
+        /** EXPLAIN ANALYZE. */
+        EXPLAINS_EXECUTION,
+        /** It is meant as DDL, even if it is invalid or has nothing to do. */
+        AUDITED,
+        CREATES_TABLE,
+        /** The new table has no table engine of the user, which could run any code. */
+        USES_DEFAULT_ENGINE,
+        /** ALTER TABLE ... ADD COLUMN IF NOT EXISTS. */
+        ADDS_COLUMN_IF_MISSING,
+        /** It may need the rows of a table, and another session could run it from its text. */
+        CAN_BE_JOB
+    }
+
+    public boolean has(Trait trait) {
+        return traits.contains(trait);
+    }
+
+    /** Returns whether the statement may use a global temporary table. */
+    public boolean usesGlobalTemporaries() {
+        for (Table table : tables) {
+            if (table.isGlobalTemporary()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns why a query cannot read without a timestamp, or null if it only reads. */
+    public @Nullable RemoteReadReason needsTimestamp() {
+        if (has(Trait.LOCKS_ROWS) || has(Trait.WRITES_IN_QUERY)) {
+            return RemoteReadReason.LOCKING;
+        }
+        if (sequences != null || has(Trait.SHOWS_SEQUENCES)) {
+            return RemoteReadReason.SEQUENCE;
+        }
+        return has(Trait.HAS_EFFECTS) ? RemoteReadReason.FUNCTION : null;
+    }
+}

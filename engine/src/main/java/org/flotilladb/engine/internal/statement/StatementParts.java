@@ -1,0 +1,166 @@
+package org.flotilladb.engine.internal.statement;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.h2.command.Prepared;
+import org.h2.command.query.Query;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.SequenceValue;
+import org.h2.expression.Variable;
+import org.h2.expression.aggregate.JavaAggregate;
+import org.h2.expression.function.CSVWriteFunction;
+import org.h2.expression.function.CompatibilitySequenceValueFunction;
+import org.h2.expression.function.FileFunction;
+import org.h2.expression.function.JavaFunction;
+import org.h2.expression.function.SessionControlFunction;
+import org.h2.expression.function.SetFunction;
+import org.h2.expression.function.table.JavaTableFunction;
+import org.h2.expression.function.table.LinkSchemaFunction;
+import org.h2.expression.function.table.TableFunction;
+import org.h2.mode.ModeFunction;
+import org.h2.schema.FunctionAlias;
+import org.h2.schema.Schema;
+import org.h2.schema.Sequence;
+import org.h2.schema.TriggerObject;
+import org.h2.table.DataChangeDeltaTable;
+import org.h2.table.DualTable;
+import org.h2.table.MetaTable;
+import org.h2.table.QueryExpressionTable;
+import org.h2.table.Table;
+import org.h2.table.TableFilter;
+import org.h2.table.VirtualTable;
+import org.h2.util.StringUtils;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the tables, sequences and functions that parsed statements use. Used by one thread. */
+final class StatementParts {
+    private static final Set<Class<?>> WITH_EFFECTS = Set.of(
+            JavaAggregate.class,
+            SetFunction.class,
+            SessionControlFunction.class,
+            CSVWriteFunction.class,
+            FileFunction.class,
+            LinkSchemaFunction.class);
+    private static final Set<String> LAST_VALUES = Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY");
+
+    private final SessionLocal session;
+    private final Set<Trait> traits;
+    private final Set<Sequence> sequences = new LinkedHashSet<>();
+    private int sequenceCalls;
+    private SequenceRequest.Values values = SequenceRequest.Values.MANY;
+
+    /** The tables that have rows of their own. */
+    final List<Table> tables = new ArrayList<>();
+
+    int queries;
+    /** How often the statements name a table or another source of rows. */
+    int filters;
+    /** Whether rows come from a function, a range or another query. */
+    boolean generatesRows;
+    /** Whether the result depends on variables or on earlier values of sequences, which only this session has. */
+    boolean readsSession;
+
+    StatementParts(SessionLocal session, Set<Trait> traits) {
+        this.session = session;
+        this.traits = traits;
+    }
+
+    void add(Prepared statement) {
+        CommandTree.visit(statement, this::addPart);
+    }
+
+    private void addPart(Object part) {
+        if (part instanceof ExpressionColumn column) {
+            if (column.getColumn() != null
+                    && column.getColumn().getTable() instanceof MetaTable
+                    && column.getColumn().getName().equalsIgnoreCase("IDENTITY_BASE")) {
+                traits.add(Trait.SHOWS_SEQUENCES);
+            }
+        } else if (part instanceof Table table) {
+            addTable(table);
+        } else if (part instanceof TableFilter) {
+            filters++;
+        } else if (part instanceof Query query) {
+            queries++;
+            if (query.getForUpdate() != null) {
+                traits.add(Trait.LOCKS_ROWS);
+            }
+        } else if (part instanceof SequenceValue || part instanceof CompatibilitySequenceValueFunction) {
+            addSequence((Expression) part);
+        } else if (hasEffects(part)) {
+            traits.add(Trait.HAS_EFFECTS);
+        }
+        generatesRows |= part instanceof TableFunction;
+        readsSession |= part instanceof Variable
+                || (part instanceof ModeFunction function && LAST_VALUES.contains(function.getName()));
+    }
+
+    private static boolean hasEffects(Object part) {
+        return part instanceof JavaFunction || part instanceof JavaTableFunction
+                ? !((FunctionAlias) H2Fields.FUNCTION_ALIAS.get(part)).isDeterministic()
+                : WITH_EFFECTS.contains(part.getClass());
+    }
+
+    private void addTable(Table table) {
+        if (table instanceof DataChangeDeltaTable) {
+            traits.add(Trait.WRITES_IN_QUERY);
+        } else if (table instanceof MetaTable && table.getName().equalsIgnoreCase("SEQUENCES")) {
+            traits.add(Trait.SHOWS_SEQUENCES);
+        }
+        List<TriggerObject> triggers = table.getTriggers();
+        if (triggers != null && triggers.stream().anyMatch(TriggerObject::isSelectTrigger)) {
+            traits.add(Trait.HAS_EFFECTS);
+        }
+        if (table instanceof VirtualTable || table instanceof QueryExpressionTable) {
+            generatesRows |= !(table instanceof DualTable);
+        } else {
+            tables.add(table);
+        }
+    }
+
+    private void addSequence(Expression call) {
+        if (H2Fields.IS_CURRENT_VALUE.isSet(call)) {
+            readsSession = true;
+            return;
+        }
+        sequenceCalls++;
+        if (call instanceof SequenceValue) {
+            sequences.add((Sequence) H2Fields.SEQUENCE.get(call));
+            return;
+        }
+        // NEXTVAL('name') finds its sequence only when it runs. The text may have a schema and quotes.
+        Expression argument = call.getSubexpression(call.getSubexpressionCount() - 1);
+        String text = argument.isConstant() ? argument.getValue(session).getString() : null;
+        StatementText name = text == null ? null : new StatementText(text, session.getMode());
+        for (Schema schema : session.getDatabase().getAllSchemasNoMeta()) {
+            for (Sequence sequence : schema.getAllSequences()) {
+                if (name == null
+                        || name.hasName(sequence.getName())
+                        || StringUtils.toUpperEnglish(sequence.getName()).equalsIgnoreCase(text)) {
+                    sequences.add(sequence);
+                }
+            }
+        }
+        sequenceCalls += name == null ? 1 : 0;
+    }
+
+    /** Declares that the statement evaluates each of its expressions at most once. */
+    void evaluatesOnce(SequenceRequest.Values one) {
+        if (sequenceCalls == 1) {
+            values = one;
+        }
+    }
+
+    @Nullable
+    SequenceRequest sequenceRequest() {
+        sequences.removeIf(Sequence::isTemporary);
+        return sequenceCalls == 0 ? null : new SequenceRequest(List.copyOf(sequences), values);
+    }
+}

@@ -1,0 +1,594 @@
+package org.flotilladb.engine.internal.txn;
+
+import java.util.Objects;
+import org.flotilladb.engine.internal.catalog.DdlGate;
+import org.flotilladb.engine.internal.catalog.DdlStatement;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.NewestReadState;
+import org.flotilladb.engine.internal.catalog.SchemaChange;
+import org.flotilladb.engine.internal.catalog.StatementPass;
+import org.flotilladb.engine.internal.catalog.TableNumbers;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.SavepointPositions;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.statistics.LiveStatistics;
+import org.flotilladb.engine.internal.statistics.RowCounts;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.engine.keyspace.Staleness;
+import org.flotilladb.engine.keyspace.TransactionMode;
+import org.h2.command.Command;
+import org.h2.engine.SessionLocal;
+import org.h2.mvstore.tx.Transaction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns the transaction on the key space of one session of H2. It begins when H2's transaction first uses a table, and ends with it. If H2
+ * rolls back to a savepoint, {@link SavepointPositions} tells how many writes are left, and the next access undoes the others. Used by the
+ * thread of the session, except {@link #abandon}.
+ */
+public abstract class SessionTransaction {
+    private enum Phase {
+        NONE,
+        /** A transaction has a timestamp, and no table has used it. The next statement may continue with it. */
+        PREPARED,
+        /** The same, and it has locked the catalog for a DDL statement. */
+        PREPARED_FOR_DDL,
+        OPEN,
+        /** The writes of one row are in progress, so the savepoints do not know them yet. */
+        WRITING,
+        /** H2 has committed within a DDL statement. The transaction continues with H2's next one, or ends with the statement. */
+        HELD
+    }
+
+    /** When the statements of a transaction take a timestamp. */
+    private enum Reads {
+        /** Only the first one. */
+        SNAPSHOT,
+        EACH_STATEMENT
+    }
+
+    /** How the objects of the mirror fit the catalog after a commit. */
+    private enum MirrorFit {
+        FITS,
+        /** The change is valid, but the objects do not show it. */
+        OUTDATED,
+        /** A change of the catalog was undone, and the objects may still contain it. */
+        UNDONE
+    }
+
+    /** The DDL statement of a transaction, after it has locked the catalog. */
+    private static final class CatalogWrite {
+        final SchemaChange change;
+        /** The position in the write buffer after the first change of the catalog. -1: none. */
+        long firstMark = -1;
+        /** The position in the write buffer at the last commit of H2 within the statement. -1: none. */
+        long heldMark = -1;
+
+        MirrorFit fit = MirrorFit.FITS;
+
+        CatalogWrite(SchemaChange change) {
+            this.change = change;
+        }
+    }
+
+    private final MirrorVersion catalogVersion;
+    private final SavepointPositions marks;
+    private final TableNumbers tableNumbers;
+    private final SchemaCheck schema;
+    private final NewestReadState newest;
+    private final StatementPass pass;
+    private final RowCounts rowCounts = new RowCounts();
+    private Staleness staleness = new Staleness();
+
+    private Phase phase = Phase.NONE;
+    /** Null in the phase NONE. */
+    private @Nullable KeyTransaction keys;
+    /** The transaction of H2 to which {@link #keys} belongs. */
+    private @Nullable Transaction h2Transaction;
+
+    private @Nullable CatalogWrite catalog;
+    private Reads reads = Reads.EACH_STATEMENT;
+    /** Whether the transaction ends with its statement, because of autocommit. */
+    private boolean single;
+    /** Whether the next access begins a statement. */
+    private boolean statementIsDue = true;
+    /** The items of a batch have the same command, and share a timestamp. */
+    private @Nullable Command lastCommand;
+
+    private long commits;
+
+    protected SessionTransaction(MirrorVersion catalogVersion, SavepointPositions marks, TableNumbers tableNumbers) {
+        this.catalogVersion = catalogVersion;
+        this.marks = marks;
+        this.tableNumbers = tableNumbers;
+        this.schema = new SchemaCheck(catalogVersion);
+        this.newest = new NewestReadState(catalogVersion);
+        this.pass = new StatementPass(catalogVersion);
+    }
+
+    /** Makes H2 call {@link #transactionEnds} at the end of its present transaction. */
+    protected abstract void watchEnd(SessionLocal session);
+
+    /** Called when a statement begins to read, also one of a function or trigger. */
+    protected abstract void readingBegins();
+
+    /** Called after a commit or rollback. */
+    protected abstract void ended(SessionLocal session);
+
+    /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
+    protected abstract void publishMirror();
+
+    public SavepointPositions marks() {
+        return marks;
+    }
+
+    public boolean inTransaction() {
+        return phase == Phase.OPEN || phase == Phase.WRITING || phase == Phase.HELD;
+    }
+
+    private boolean isPrepared() {
+        return phase == Phase.PREPARED || phase == Phase.PREPARED_FOR_DDL;
+    }
+
+    private KeyTransaction keys() {
+        return Objects.requireNonNull(keys, "no transaction");
+    }
+
+    /** Returns whether the transaction has writes or locks. */
+    public boolean hasWrites() {
+        KeyTransaction open = keys;
+        return open != null && inTransaction() && open.hasWrites();
+    }
+
+    /** Returns whether new keys are locked before the insert. A DDL statement needs no locks, because it has fenced the table. */
+    public boolean locksNewKeys() {
+        return !single && catalog == null;
+    }
+
+    /** Returns how the current statement reads the newest versions. */
+    public NewestReadState newest() {
+        return newest;
+    }
+
+    /** Ends a statement that could read the newest versions. Returns whether it has read them. */
+    public boolean endNewest() {
+        return newest.end(inTransaction() ? keys : null);
+    }
+
+    /** Returns how the current statement has passed the gate of the mirror. */
+    public StatementPass pass() {
+        return pass;
+    }
+
+    /** Returns the DDL statement of the current transaction, or null. */
+    public @Nullable SchemaChange definition() {
+        return catalog == null ? null : catalog.change;
+    }
+
+    /** Returns the pass of a DDL statement that has changed nothing so far, and can let open transactions continue. */
+    public DdlGate.@Nullable Pass mayStepAside() {
+        return pass.runsExclusively() && (catalog == null || catalog.firstMark < 0) ? pass.ofGate() : null;
+    }
+
+    /** Returns how old the rows may be that queries of the session read. */
+    public Staleness staleness() {
+        return staleness;
+    }
+
+    /** Called when a session moves to this mirror. */
+    public void takeStaleness(Staleness ofSession) {
+        staleness = ofSession;
+    }
+
+    /** Returns the numbers of the tables that the transaction creates and drops. */
+    public TableNumbers tableNumbers() {
+        return tableNumbers;
+    }
+
+    /** Returns how many transactions with writes the session has committed. Includes those with an unknown outcome. */
+    public long commits() {
+        return commits;
+    }
+
+    // ---- the beginning of a statement -------------------------------------------------------------------------------
+
+    /** Makes the next access see everything that is committed now. */
+    public void renewTimestamp() {
+        statementIsDue = true;
+    }
+
+    /** Takes a timestamp for the next statement, if no transaction is open. */
+    public void prepare(SessionLocal session) {
+        if (phase == Phase.NONE) {
+            keys = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
+            phase = Phase.PREPARED;
+        }
+        if (isPrepared()) {
+            schema.timestampFollows();
+            keys().beginStatement();
+            keys().start();
+        }
+    }
+
+    /** Sets the transaction of the next DDL statement, which has locked the catalog. */
+    public void prepareDdl(KeyTransaction locked) {
+        if (inTransaction()) {
+            throw new IllegalStateException("a DDL statement begins within a transaction");
+        }
+        dropPrepared();
+        keys = locked;
+        phase = Phase.PREPARED_FOR_DDL;
+    }
+
+    /** Returns whether the mirror is as new as the timestamp of the prepared transaction. */
+    public boolean current() {
+        return schema.isMirrorCurrent(keys());
+    }
+
+    /** Rolls back the prepared transaction if no table has used it. */
+    public void dropPrepared() {
+        if (isPrepared()) {
+            abandon();
+        }
+    }
+
+    // ---- access -----------------------------------------------------------------------------------------------------
+
+    /** Returns the transaction for reads and writes that belong to no table. Begins it if necessary. */
+    public KeyTransaction transaction(SessionLocal session) {
+        KeyTransaction tx = begun(session);
+        if (newest.awaitsTable()) {
+            throw new KeySpaceException(RemoteReadReason.LOCKING);
+        }
+        return tx;
+    }
+
+    /** Returns the transaction for reads and writes of a table. Throws if the definition of the table has changed. */
+    public KeyTransaction transaction(SessionLocal session, StoredTable table) {
+        KeyTransaction tx = begun(session);
+        if (newest.awaitsTable()) {
+            schema.newestRead();
+            newest.read(tx, table.physicalId(), table.prefix());
+        }
+        schema.checkRead(table, reads == Reads.SNAPSHOT && catalog == null);
+        if (TransactionModes.isolation(session) == TransactionMode.Isolation.SERIALIZABLE) {
+            schema.dependOn(table, tx);
+        }
+        return tx;
+    }
+
+    private KeyTransaction begun(SessionLocal session) {
+        Phase before = phase;
+        boolean isFirst = !inTransaction();
+        if (isFirst) {
+            begin(session);
+        } else if (phase != Phase.WRITING) {
+            if (phase == Phase.HELD) {
+                follow(session);
+            }
+            trim();
+        }
+        RunningCommand running = RunningCommand.of(session);
+        boolean isOther =
+                running != null && running.beginsToRead() && (running.isNested() || running.command() != lastCommand);
+        if (statementIsDue || isOther) {
+            // Functions and triggers share the timestamp of a single statement, and the snapshot of the newest
+            // versions.
+            boolean readsAnew = statementIsDue || catalog != null || (!single && !newest.isAllowed());
+            statementIsDue = false;
+            if (running != null && !running.isNested()) {
+                lastCommand = running.command();
+            }
+            rowCounts.separate();
+            readingBegins();
+            if (readsAnew) {
+                statementReads(isFirst, isFirst && before != Phase.NONE);
+            }
+        }
+        return keys();
+    }
+
+    /** Takes a timestamp for the statement, unless it has one, and checks whether the mirror fits it. */
+    private void statementReads(boolean isFirst, boolean hasTimestamp) {
+        KeyTransaction tx = keys();
+        if (newest.isAllowed() && catalog == null) {
+            tx.beginStatement();
+            newest.awaitTable();
+            return;
+        }
+        boolean takesTimestamp = isFirst || reads == Reads.EACH_STATEMENT;
+        if (!hasTimestamp) {
+            if (takesTimestamp) {
+                schema.timestampFollows();
+            }
+            tx.beginStatement();
+        }
+        if (takesTimestamp && catalog == null) {
+            tx.start();
+            schema.statementReads(tx);
+        }
+    }
+
+    private void begin(SessionLocal session) {
+        schema.transactionBegins();
+        reads = phase == Phase.PREPARED_FOR_DDL || TransactionModes.readsCommitted(session)
+                ? Reads.EACH_STATEMENT
+                : Reads.SNAPSHOT;
+        if (phase == Phase.NONE) {
+            keys = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
+            phase = Phase.PREPARED;
+        }
+        single = session.getAutoCommit();
+        statementIsDue = true;
+        catalog = null;
+        marks.begin();
+        follow(session);
+    }
+
+    private void follow(SessionLocal session) {
+        h2Transaction = session.getTransaction();
+        phase = Phase.OPEN;
+        watchEnd(session);
+    }
+
+    // ---- writes -----------------------------------------------------------------------------------------------------
+
+    /**
+     * Called before rows are locked until the end of the transaction. A DDL statement that drops or copies the rows does not wait for these
+     * locks, so the commit checks the fence of the table.
+     */
+    public void reliesOnRows(SessionLocal session, StoredTable table) {
+        if (table.physicalId() == 0 || schema.isWriteChecked(table) || fences(table)) {
+            return;
+        }
+        schema.checkWrite(table, transaction(session, table), session.getLockTimeout());
+    }
+
+    /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */
+    protected void writesBegin(SessionLocal session, StoredTable table) {
+        transaction(session, table);
+        reliesOnRows(session, table);
+        phase = Phase.WRITING;
+    }
+
+    private void writesEnd() {
+        if (phase == Phase.WRITING) {
+            phase = Phase.OPEN;
+        }
+    }
+
+    /**
+     * Called after writes. Records the position in the write buffer in the undo log of H2.
+     *
+     * @param step see {@link SavepointPositions#wrote}
+     */
+    protected void wrote(SessionLocal session, @Nullable Object step) {
+        writesEnd();
+        marks.wrote(session, keys().mark(), step);
+    }
+
+    /** Undoes the writes after a position in the write buffer, because one of them has failed. */
+    public void failed(long mark) {
+        writesEnd();
+        if (inTransaction() && keys().mark() > mark) {
+            keys().rollbackTo(mark);
+            schema.writesUndone();
+        }
+    }
+
+    /**
+     * Counts written rows for the statistics of a table. The counts are undone with the writes.
+     *
+     * @param rows how many rows the table has gained, or lost if negative
+     * @param changed how many rows were written
+     */
+    public void countRows(LiveStatistics table, long rows, long changed) {
+        rowCounts.changed(table, rows, changed, inTransaction() ? keys().mark() : 0);
+    }
+
+    /** Undoes the writes that H2 has rolled back. */
+    private void trim() {
+        KeyTransaction tx = keys();
+        if (tx.mark() == 0) {
+            return;
+        }
+        long mark = marks.end(catalog == null ? 0 : Math.max(0, catalog.heldMark));
+        if (mark >= tx.mark()) {
+            return;
+        }
+        tx.rollbackTo(mark);
+        schema.writesUndone();
+        tableNumbers.undone();
+        rowCounts.undoTo(mark);
+        if (catalog != null && (catalog.heldMark >= 0 || mark < catalog.firstMark)) {
+            catalog.fit = MirrorFit.UNDONE;
+            catalog.firstMark = mark < catalog.firstMark ? -1 : catalog.firstMark;
+        }
+    }
+
+    // ---- DDL statements ---------------------------------------------------------------------------------------------
+
+    /** Locks the catalog until the end of the transaction. Throws if the mirror does not show its newest version. */
+    public void lockCatalog(SessionLocal session) {
+        locked(session);
+    }
+
+    private CatalogWrite locked(SessionLocal session) {
+        KeyTransaction tx = transaction(session);
+        if (catalog != null) {
+            return catalog;
+        }
+        if (reads == Reads.SNAPSHOT && !tx.hasWrites()) {
+            // A DDL statement reads the newest versions.
+            tx.rollback();
+            tx = catalogVersion.keySpace().begin(TransactionModes.ofDdl(session));
+            keys = tx;
+            reads = Reads.EACH_STATEMENT;
+        }
+        long version = StoredNumber.of(tx.lock(CatalogKeys.catalogVersion(catalogVersion.databaseId())));
+        wrote(session, null);
+        if (version != catalogVersion.number()) {
+            catalogVersion.retire();
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.STALE_SCHEMA,
+                    "the catalog has version " + version + ", but this session uses version "
+                            + catalogVersion.number());
+        }
+        CatalogWrite begun = new CatalogWrite(new SchemaChange(catalogVersion));
+        catalog = begun;
+        // The statement must read everything that was committed before it got the lock.
+        tx.beginStatement();
+        return begun;
+    }
+
+    /** Called before each change of the catalog. */
+    public void changeCatalog(SessionLocal session) {
+        if (pass.ddl() != null) {
+            pass.ddl().changesCatalog();
+        }
+        CatalogWrite write = locked(session);
+        if (write.firstMark < 0) {
+            write.change.announce();
+            write.firstMark = keys().mark() + 1;
+        }
+    }
+
+    /** Keeps all other transactions from writing a table, before a DDL statement reads or removes its rows. */
+    public void fence(SessionLocal session, StoredTable table) {
+        if (fences(table)) {
+            return;
+        }
+        SchemaChange change = locked(session).change;
+        DdlStatement ddl = pass.ddl();
+        if (ddl != null && ddl.waitsForWriters()) {
+            byte[] lockedKey = change.fenceUnlessLocked(table.physicalId(), session.getLockTimeout());
+            if (lockedKey != null) {
+                throw ddl.waitFor(lockedKey);
+            }
+        } else {
+            change.fence(table.physicalId(), session.getLockTimeout());
+        }
+        keys().beginStatement();
+    }
+
+    /** Returns whether the DDL statement of this session has fenced a table. */
+    public boolean fences(StoredTable table) {
+        return table.physicalId() != 0 && catalog != null && catalog.change.fences(table.physicalId());
+    }
+
+    /** Retires the mirror when the current DDL statement has committed. */
+    public void retireMirrorAtEnd() {
+        if (catalog != null && catalog.fit == MirrorFit.FITS) {
+            catalog.fit = MirrorFit.OUTDATED;
+        }
+    }
+
+    // ---- the end of a transaction -----------------------------------------------------------------------------------
+
+    /** Called when H2 commits or rolls back the transaction of the session. */
+    public void transactionEnds(SessionLocal session) {
+        if (!inTransaction()) {
+            return;
+        }
+        writesEnd();
+        trim();
+        boolean commit = session.getTransaction() == h2Transaction;
+        // DDL statements of H2 that copy a table commit several times. The key space must get all changes or none.
+        if (commit
+                && catalog != null
+                && session != session.getDatabase().getSystemSession()
+                && H2CallContext.inside()) {
+            phase = Phase.HELD;
+            catalog.heldMark = keys().mark();
+            h2Transaction = null;
+            marks.leaveH2Transaction();
+            return;
+        }
+        end(session, commit);
+    }
+
+    /** Called after each statement. Ends the transaction of a DDL statement if H2 has committed its last change before. */
+    public void statementEnds(SessionLocal session, boolean succeeded) {
+        if (phase == Phase.HELD) {
+            trim();
+            end(session, succeeded);
+        } else if (inTransaction() && catalog == null) {
+            // H2 may have rolled back the statement, or everything after a savepoint. Other transactions may now insert
+            // the same keys.
+            writesEnd();
+            trim();
+        }
+    }
+
+    private void end(SessionLocal session, boolean wantsCommit) {
+        KeyTransaction ending = keys();
+        CatalogWrite write = catalog;
+        // A DDL statement that H2 has committed in part and then undone must leave nothing.
+        boolean commit = wantsCommit && !(write != null && write.heldMark >= 0 && write.fit == MirrorFit.UNDONE);
+        boolean keepsMirror = write == null || (write.firstMark < 0 && write.fit != MirrorFit.UNDONE);
+        phase = Phase.NONE;
+        keys = null;
+        catalog = null;
+        h2Transaction = null;
+        statementIsDue = true;
+        marks.leaveH2Transaction();
+        long before = commits;
+        boolean committed = false;
+        try {
+            if (!commit) {
+                ending.rollback();
+            } else if (write != null && write.firstMark >= 0) {
+                commitCatalog(ending, write);
+                keepsMirror = write.fit == MirrorFit.FITS;
+                write = null;
+            } else {
+                commits += ending.mark() > 0 ? 1 : 0;
+                ending.commit();
+            }
+            committed = commit;
+        } catch (KeySpaceException e) {
+            if (e.kind() == KeySpaceException.Kind.CONFLICT) {
+                commits = before;
+            }
+            session.rollback();
+            throw SqlErrorConverter.convert(e);
+        } finally {
+            rowCounts.end(committed);
+            if (write != null) {
+                write.change.withdraw();
+            }
+            if (!keepsMirror) {
+                catalogVersion.retire();
+            }
+            tableNumbers.transactionEnds(committed);
+            ended(session);
+        }
+    }
+
+    private void commitCatalog(KeyTransaction ending, CatalogWrite write) {
+        write.change.complete(ending);
+        commits++;
+        ending.commit();
+        catalogVersion.changedTo(catalogVersion.number() + 1);
+        if (pass.ddl() != null && pass.ddl().endsWithCommit() && write.fit == MirrorFit.FITS) {
+            publishMirror();
+        }
+        write.change.raiseEpoch();
+    }
+
+    /** Rolls back the transaction without H2, for example because the mirror is closed. Can be called by any thread. */
+    public void abandon() {
+        KeyTransaction open = keys;
+        phase = Phase.NONE;
+        keys = null;
+        if (open != null) {
+            open.rollback();
+        }
+    }
+}
