@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal;
 
+import org.h2.util.StringUtils;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -12,7 +14,6 @@ import org.flotilladb.engine.internal.admin.RebuildFunction;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.check.CheckFunctions;
-import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
@@ -67,7 +68,7 @@ final class AdminSchema extends Schema {
         super(
                 database,
                 SCHEMA_ID,
-                database.sysIdentifier(StatementTraits.FUNCTION_SCHEMA),
+                AdminNames.schema(database),
                 database.getMainSchema().getOwner(),
                 true);
         setTemporary(true);
@@ -127,6 +128,16 @@ final class AdminSchema extends Schema {
             throw DbException.get(ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1, name);
         }
         return table;
+    }
+
+    @Override
+    public UserDefinedFunction findFunctionOrAggregate(String name) {
+        return super.findFunctionOrAggregate(ownCase(name));
+    }
+
+    /** The functions of H2 ignore the case too, also with DATABASE_TO_UPPER=FALSE. */
+    private String ownCase(String name) {
+        return database.getSettings().databaseToLower ? StringUtils.toLowerEnglish(name) : StringUtils.toUpperEnglish(name);
     }
 
     @Override

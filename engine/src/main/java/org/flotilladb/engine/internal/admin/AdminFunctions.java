@@ -125,7 +125,7 @@ public final class AdminFunctions {
      * equal.
      */
     public static ResultSet checkRegion(Connection connection, long regionId) throws SQLException {
-        SimpleResultSet result = new SimpleResultSet();
+        SimpleResultSet result = AdminNames.newResult(connection);
         result.addColumn("REGION_ID", Types.BIGINT, 19, 0);
         result.addColumn("VERDICT", Types.VARCHAR, 20, 0);
         result.addColumn("REPLICAS", Types.INTEGER, 10, 0);

@@ -67,7 +67,7 @@ public final class FlotillaFunctions {
      * {@code SELECT * FROM FLOTILLA_REGIONS('TABLE')}: returns the Regions of a table's rows and indexes, in key order.
      */
     public static ResultSet regions(Connection connection, String tableName) throws SQLException {
-        SimpleResultSet result = new SimpleResultSet();
+        SimpleResultSet result = AdminNames.newResult(connection);
         result.addColumn("REGION_ID", Types.BIGINT, 19, 0);
         result.addColumn("START_KEY", Types.VARCHAR, 1000, 0);
         result.addColumn("END_KEY", Types.VARCHAR, 1000, 0);
@@ -97,7 +97,7 @@ public final class FlotillaFunctions {
 
     /** {@code SELECT * FROM FLOTILLA_STATUS()}: returns the counters of all nodes that respond. */
     public static ResultSet status(Connection connection) throws SQLException {
-        SimpleResultSet result = new SimpleResultSet();
+        SimpleResultSet result = AdminNames.newResult(connection);
         result.addColumn("NODE", Types.VARCHAR, 200, 0);
         result.addColumn("NAME", Types.VARCHAR, 100, 0);
         result.addColumn("STATUS_VALUE", Types.VARCHAR, 200, 0);

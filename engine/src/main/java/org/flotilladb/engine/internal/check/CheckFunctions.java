@@ -7,6 +7,7 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -41,7 +42,7 @@ public final class CheckFunctions {
     }
 
     private static ResultSet check(Connection connection, boolean all, String tableName) throws SQLException {
-        SimpleResultSet result = new SimpleResultSet();
+        SimpleResultSet result = AdminNames.newResult(connection);
         result.addColumn("FINDING", Types.VARCHAR, 20, 0);
         result.addColumn("DAMAGE", Types.BOOLEAN, 1, 0);
         result.addColumn("TABLE_NAME", Types.VARCHAR, 1000, 0);

@@ -36,10 +36,7 @@ public record StatementTraits(
         boolean namesStatement,
         boolean writesPlainly,
         boolean writesByKey) {
-    /** The schema of Flotilla's functions. */
-    public static final String FUNCTION_SCHEMA = "FLOTILLA";
-
-    /** The names of these functions begin with this prefix. */
+    /** The names of Flotilla's functions begin with this prefix. */
     static final String FUNCTION_PREFIX = "FLOTILLA_";
 
     public static final StatementTraits NONE =

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.admin.AdminNames;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import org.flotilladb.engine.SqlSession.SqlWork;
@@ -22,8 +23,6 @@ import org.h2.engine.SessionLocal;
 final class StatementRunner {
     /** Migration tools lock their history table as long as they run, on each machine that starts the application. */
     private static final int TABLE_LOCK_TIMEOUT_MS = 300_000;
-
-    private static final String[] FUNCTION_PATH = {StatementTraits.FUNCTION_SCHEMA};
 
     private final MirrorConnection connection;
     private final RecentStatements<StatementTraits> recent = new RecentStatements<>(StatementTraits::of);
@@ -137,11 +136,12 @@ final class StatementRunner {
         if (!traits.callsFunctions() || session.getSchemaSearchPath() != null) {
             return withLockTimeout(traits, work);
         }
-        session.setSchemaSearchPath(FUNCTION_PATH);
+        String[] path = {AdminNames.schema(session.getDatabase())};
+        session.setSchemaSearchPath(path);
         try {
             return withLockTimeout(traits, work);
         } finally {
-            if (session.getSchemaSearchPath() == FUNCTION_PATH) {
+            if (session.getSchemaSearchPath() == path) {
                 session.setSchemaSearchPath(null);
             }
         }

@@ -1,0 +1,29 @@
+package org.flotilladb.engine.internal.admin;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.h2.engine.Database;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.tools.SimpleResultSet;
+
+/** Gives the names of the schema FLOTILLA the case that names without quotes have in a database. Stateless. */
+public final class AdminNames {
+    private AdminNames() {}
+
+    /** Returns the name of the schema with Flotilla's functions and tables. */
+    public static String schema(Database database) {
+        return database.sysIdentifier("FLOTILLA");
+    }
+
+    /** Returns an empty result for a function. Its columns are added with names in upper case. */
+    public static SimpleResultSet newResult(Connection connection) throws SQLException {
+        Database database = ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession()).getDatabase();
+        return new SimpleResultSet() {
+            @Override
+            public void addColumn(String name, int sqlType, int precision, int scale) {
+                super.addColumn(database.sysIdentifier(name), sqlType, precision, scale);
+            }
+        };
+    }
+}
