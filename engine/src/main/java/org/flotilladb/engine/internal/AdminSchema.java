@@ -78,8 +78,8 @@ final class AdminSchema extends Schema {
     }
 
     /** Adds the schema before H2 loads the catalog, whose objects may refer to it. */
-    static void addTo(Database database, SessionLocal session) {
-        database.addDatabaseObject(session, new AdminSchema(database));
+    static void addTo(Database database) {
+        database.addDatabaseObject(database.getSystemSession(), new AdminSchema(database));
     }
 
     private void add(Function function) {

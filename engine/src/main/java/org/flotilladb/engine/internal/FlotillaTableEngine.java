@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import java.util.ArrayList;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
@@ -38,8 +40,7 @@ public final class FlotillaTableEngine implements TableEngine {
         }
         CatalogMirror mirror = CatalogMirror.of(data.session);
         if (data.id == CATALOG_ID) {
-            AdminSchema.addTo(data.session.getDatabase(), data.session);
-            return new CatalogTable(data, mirror);
+            return new CatalogTable(data, mirror, AdminSchema::addTo);
         }
         data.tableEngineParams =
                 data.tableEngineParams == null ? new ArrayList<>() : new ArrayList<>(data.tableEngineParams);
@@ -47,8 +48,18 @@ public final class FlotillaTableEngine implements TableEngine {
             data.tableEngineParams.add(
                     Long.toString(mirror.state(data.session).tableNumbers().next()));
         }
-        long physicalId = TableParameter.parse(data.tableEngineParams.get(0)).table();
+        long physicalId = number(data.tableEngineParams.get(0));
         mirror.state(data.session).tableNumbers().tableMade(physicalId);
         return new KeySpaceTable(data, mirror, physicalId);
+    }
+
+    private static long number(String parameter) {
+        try {
+            return TableParameter.parse(parameter).table();
+        } catch (NumberFormatException e) {
+            throw SqlErrorConverter.convert(new KeySpaceException(
+                    KeySpaceException.Kind.REFUSED,
+                    "The table has the parameter \"" + parameter + "\", which needs a newer release of Flotilla."));
+        }
     }
 }

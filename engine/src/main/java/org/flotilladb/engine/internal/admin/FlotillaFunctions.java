@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.admin;
 
+import org.flotilladb.engine.internal.definition.UnloadedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -131,6 +132,9 @@ public final class FlotillaFunctions {
         }
         if (table instanceof KeySpaceTable found) {
             return found;
+        }
+        if (table instanceof UnloadedTable standIn) {
+            throw standIn.unloaded().error().getSQLException();
         }
         throw DbException.get(ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1, given).getSQLException();
     }

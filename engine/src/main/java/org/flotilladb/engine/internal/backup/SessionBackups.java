@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.backup;
 
+import java.util.List;
+import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.flotilladb.engine.Progress;
@@ -25,7 +28,8 @@ public final class SessionBackups implements DatabaseBackups {
 
     @Override
     public BackupInfo take(String target, boolean full, int threads, BackupListener listener) throws SQLException {
-        return session.execute(null, h2 -> job(local(h2), listener)).run(target, full, threads);
+        BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(target, full, threads);
+        return session.execute(null, h2 -> checkUsable(info, local(h2)));
     }
 
     /** {@code FLOTILLA_BACKUP(target)}, to which the driver translates {@code BACKUP TO target}. */
@@ -51,8 +55,20 @@ public final class SessionBackups implements DatabaseBackups {
                 message.append(note).append(' ');
             }
         };
-        BackupInfo info = job(local, listener).run(target, full, DEFAULT_THREADS);
+        BackupInfo info = checkUsable(job(local, listener).run(target, full, DEFAULT_THREADS), local);
         return message + "Wrote " + info.file() + ": " + info.summary() + ".";
+    }
+
+    /** A backup copies keys, so it lacks nothing. But a restore would give the user a database that does not load. */
+    private static BackupInfo checkUsable(BackupInfo info, SessionLocal local) throws SQLException {
+        List<UnloadedDefinition> unloaded = CatalogMirror.of(local).catalog().unloaded();
+        if (unloaded.isEmpty()) {
+            return info;
+        }
+        throw SqlErrorConverter.convert(BackupErrors.refused("The backup " + info.file()
+                        + " has all definitions and rows, but some do not load; FLOTILLA_CHECK() lists them. "
+                        + unloaded.get(0).message()))
+                .getSQLException();
     }
 
     private static SessionLocal local(Connection h2) throws SQLException {

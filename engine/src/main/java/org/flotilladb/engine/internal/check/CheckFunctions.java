@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.check;
 
+import org.flotilladb.engine.internal.mirror.MirrorCatalog;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -7,7 +9,6 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -81,6 +82,11 @@ public final class CheckFunctions {
     private static CheckReport run(SessionLocal session, KeySpaceTable only) {
         CatalogMirror mirror = CatalogMirror.of(session);
         CheckReport report = new CheckReport();
+        for (MirrorCatalog.Problem problem : mirror.catalog().problems()) {
+            if (only == null || only.qualifiedName().equals(problem.table())) {
+                report.add(new Finding(CheckReport.Kind.DEFINITION, problem.table(), null, null, null, problem.message()));
+            }
+        }
         OrphanedKeyCheck leftOvers = new OrphanedKeyCheck(session, report);
         byte[] range = only == null
                 ? CatalogKeys.tables(mirror.databaseId())

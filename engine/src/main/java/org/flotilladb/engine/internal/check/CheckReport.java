@@ -20,6 +20,8 @@ final class CheckReport {
 
     /** The kinds of findings. */
     enum Kind {
+        /** A definition that this process cannot load, or a table that had the name of another one. */
+        DEFINITION(true),
         /** A row whose bytes cannot be decoded as a row of its table. */
         ROW_UNREADABLE(true),
         /** A row whose number differs from its primary key. */

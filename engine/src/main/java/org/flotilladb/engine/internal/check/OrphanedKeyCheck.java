@@ -94,6 +94,7 @@ final class OrphanedKeyCheck {
     void findKeys(KeyTransaction reader, List<KeySpaceTable> tables) {
         List<Range> known = new ArrayList<>();
         OnlineChanges.hiddenPrefixes(CatalogMirror.of(session), reader).forEach(prefix -> known.add(Range.of(prefix)));
+        CatalogMirror.of(session).catalog().unloadedPrefixes().forEach(prefix -> known.add(Range.of(prefix)));
         for (KeySpaceTable table : tables) {
             known.add(Range.of(table.rowsPrefix()));
             table.getIndexes().forEach(index -> {
@@ -107,7 +108,7 @@ final class OrphanedKeyCheck {
         byte[] from = all.start;
         for (Range each : known) {
             findKeys(reader, from, each.start);
-            from = each.end;
+            from = Arrays.compareUnsigned(from, each.end) < 0 ? each.end : from;
         }
         findKeys(reader, from, all.end);
     }

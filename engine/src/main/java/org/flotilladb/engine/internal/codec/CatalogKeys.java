@@ -71,6 +71,15 @@ public final class CatalogKeys {
         return meta(database, 'c').toBytes();
     }
 
+    public static byte[] catalogRow(long database, int id) {
+        return meta(database, 'c').addSigned(id).toBytes();
+    }
+
+    /** The key of the settings with which the first object of the database was defined. */
+    public static byte[] settings(long database) {
+        return meta(database, 'o').toBytes();
+    }
+
     /** The key of the catalog version, which every change of the catalog increments. */
     public static byte[] catalogVersion(long database) {
         return meta(database, 'v').toBytes();

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.codec;
 
+import org.h2.value.ValueInteger;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueVarchar;
@@ -27,6 +28,11 @@ public final class CatalogRow {
     /** Returns the statement that creates the object. */
     public String sql() {
         return values[SQL_COLUMN].getString();
+    }
+
+    public static byte[] encode(int id, int type, String sql) {
+        return RowCodec.encode(
+                new Value[] {ValueInteger.get(id), ValueInteger.get(0), ValueInteger.get(type), ValueVarchar.get(sql)});
     }
 
     /** Encodes this row with another statement. */

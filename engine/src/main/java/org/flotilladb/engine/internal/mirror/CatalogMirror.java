@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.engine.internal.h2.InvalidViews;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Properties;
@@ -7,7 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
-import org.flotilladb.engine.internal.h2.CatalogLoadListener;
 import org.flotilladb.engine.internal.h2.OutOfMemoryListener;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
@@ -42,6 +43,7 @@ public final class CatalogMirror extends MirrorContext {
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;
+    private MirrorCatalog catalog;
 
     private CatalogMirror(FlotillaDatabase owner, String h2Name) {
         super(new MirrorVersion(owner.transactions(), owner.id()), owner.tableResources(), owner.lobs());
@@ -65,6 +67,7 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeper = mirror.connect(user, passwordHash, Map.of());
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
+            InvalidViews.nameColumns(mirror.database());
             MirrorLobs.install(mirror.database());
             mirror.database().setEventListener(mirror.outOfMemory);
             owner.guard().install(mirror.database());
@@ -117,11 +120,7 @@ public final class CatalogMirror extends MirrorContext {
         if (passwordHash != null) {
             url.append(";PASSWORD_HASH=TRUE");
         }
-        if (!complete()) {
-            url.append(";DATABASE_EVENT_LISTENER='")
-                    .append(CatalogLoadListener.class.getName())
-                    .append('\'');
-        } else {
+        if (complete()) {
             // H2 must not create an empty database in place of a closed one.
             url.append(";IFEXISTS=TRUE");
         }
@@ -143,6 +142,27 @@ public final class CatalogMirror extends MirrorContext {
 
     public FlotillaDatabase owner() {
         return owner;
+    }
+
+    public MirrorCatalog catalog() {
+        return catalog;
+    }
+
+    void setCatalog(MirrorCatalog loading) {
+        catalog = loading;
+    }
+
+    @Override
+    public void catalogCommits(KeyTransaction transaction) {
+        boolean isVerified = false;
+        try {
+            catalog.commits(transaction);
+            isVerified = true;
+        } finally {
+            if (!isVerified) {
+                transaction.rollback();
+            }
+        }
     }
 
     public JobRegistry jobs() {

@@ -1,5 +1,10 @@
 package org.flotilladb.engine.internal.mirror;
 
+import java.util.function.Consumer;
+import org.h2.engine.Database;
+import org.h2.index.Index;
+import org.h2.index.IndexType;
+import org.h2.table.IndexColumn;
 import java.sql.SQLException;
 import java.util.Set;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -31,11 +36,29 @@ public final class CatalogTable extends KeySpaceTable {
     private static final Set<Integer> USER_CODE = Set.of(DbObject.FUNCTION_ALIAS, DbObject.AGGREGATE, DbObject.TRIGGER);
 
     private final CatalogMirror mirror;
+    private final MirrorCatalog catalog;
 
-    public CatalogTable(CreateTableData data, CatalogMirror mirror) {
+    /** @param builtIns adds the objects to a database that definitions can use without defining them */
+    public CatalogTable(CreateTableData data, CatalogMirror mirror, Consumer<Database> builtIns) {
         super(data, mirror, 0, CatalogKeys.catalogRows(mirror.databaseId()));
         this.mirror = mirror;
+        this.catalog = new MirrorCatalog(mirror, builtIns);
         mirror.setCatalogTable(this);
+        mirror.setCatalog(catalog);
+    }
+
+    @Override
+    public Index addIndex(
+            SessionLocal session,
+            String name,
+            int id,
+            IndexColumn[] columns,
+            int uniqueColumnCount,
+            IndexType type,
+            boolean create,
+            String comment) {
+        return new CatalogIndex(
+                super.addIndex(session, name, id, columns, uniqueColumnCount, type, create, comment), catalog);
     }
 
     /**
@@ -138,12 +161,15 @@ public final class CatalogTable extends KeySpaceTable {
 
     @Override
     public void addRow(SessionLocal session, Row row) {
+        if (catalog.isLoading(id(row))) {
+            return;
+        }
         if (type(row) == DbObject.USER
                 && mirror.complete()
                 && !mirror.keySpace().isOfThisProcess()) {
             AdminPasswords.check(sql(row));
         }
-        change(session);
+        change(session, row);
         super.addRow(session, row);
         if (isSequence(row)) {
             mirror.sequences().created(session, id(row), sql(row));
@@ -154,7 +180,7 @@ public final class CatalogTable extends KeySpaceTable {
 
     @Override
     public void removeRow(SessionLocal session, Row row) {
-        change(session);
+        change(session, row);
         super.removeRow(session, row);
         if (isSequence(row)) {
             mirror.sequences().dropped(session, id(row));
@@ -189,12 +215,8 @@ public final class CatalogTable extends KeySpaceTable {
             session.getDatabase().getNextModificationDataId();
             return;
         }
-        if (session.getDatabase().isStarting()) {
-            // When H2 opens a mirror, it writes the row of a table again if the text of the table has changed. The text
-            // contains the selectivities of the columns, which may be newer than the row.
-            return;
-        }
-        change(session);
+        change(session, newRow);
+        catalog.checkUpdate(id(newRow), type(newRow), sql(newRow));
         super.updateRow(session, oldRow, newRow);
         if (H2CallContext.analyzes()) {
             analyzed(session, id(newRow));
@@ -228,9 +250,10 @@ public final class CatalogTable extends KeySpaceTable {
         }
     }
 
-    private void change(SessionLocal session) {
+    private void change(SessionLocal session, Row row) {
         try {
             mirror.state(session).changeCatalog(session);
+            catalog.rowWritten(id(row));
             // H2 reuses the last result of a query on INFORMATION_SCHEMA until this number changes.
             session.getDatabase().getNextModificationDataId();
         } catch (KeySpaceException e) {

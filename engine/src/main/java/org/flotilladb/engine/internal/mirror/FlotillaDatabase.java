@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.mirror;
 
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +40,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** The last version of the catalog of an empty database, after a restore has given its name to another one. */
     public static final long REPLACED_VERSION = Long.MAX_VALUE;
 
+    private static final Logger LOG = LoggerFactory.getLogger(FlotillaDatabase.class);
     private static final int MAX_OPEN_ATTEMPTS = 50;
 
     /** Opens a session of a user. */
@@ -47,7 +51,7 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     private final AutonomousTransactions transactions;
     private final String name;
-    private final Map<String, String> settings;
+    private final RecordedSettings recordedSettings;
     private final SessionFactory sessionFactory;
     private final long id;
     private final TableStatistics statistics = new TableStatistics(this);
@@ -64,6 +68,9 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** The last known value of DB_CLOSE_DELAY in the catalog, or null. */
     private volatile Integer closeDelay;
 
+    /** Those of the URL. The first mirror may add recorded ones. */
+    private volatile Map<String, String> settings;
+
     private volatile CatalogMirror mirror;
     private volatile boolean closed;
     private volatile boolean replaced;
@@ -79,10 +86,10 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.transactions = new AutonomousTransactions(keySpace);
         this.guard = new FeatureGuard(keySpace);
         this.name = name;
-        this.settings = new TreeMap<>(settings);
         this.sessionFactory = sessionFactory;
         try {
             this.id = transactions.run(transaction -> findOrCreate(transaction, name, ifExists));
+            this.recordedSettings = RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         }
@@ -90,6 +97,7 @@ public final class FlotillaDatabase implements SqlDatabase {
             throw DbException.get(ErrorCode.DATABASE_NOT_FOUND_WITH_IF_EXISTS_1, name)
                     .getSQLException();
         }
+        this.settings = recordedSettings.completingKeyFormat(settings);
         this.tableResources = new TableResources(transactions, id, statistics.tables());
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
         RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id));
@@ -180,6 +188,10 @@ public final class FlotillaDatabase implements SqlDatabase {
         return settings;
     }
 
+    RecordedSettings recordedSettings() {
+        return recordedSettings;
+    }
+
     public TableResources tableResources() {
         return tableResources;
     }
@@ -249,7 +261,9 @@ public final class FlotillaDatabase implements SqlDatabase {
                 if (known != null && known.complete()) {
                     unusedValues.putAll(known.sequences().takeUnused(known == from ? 1 : 0));
                 }
-                CatalogMirror newest = openMirror(user, passwordHash, unusedValues);
+                CatalogMirror newest = known == null
+                        ? openFirstMirror(user, passwordHash)
+                        : openMirror(user, passwordHash, unusedValues);
                 if (known == null && keySpace().isOfThisProcess() && IndexRebuild.runIfNeeded(newest)) {
                     newest.close();
                     newest = openMirror(user, passwordHash, unusedValues);
@@ -267,6 +281,38 @@ public final class FlotillaDatabase implements SqlDatabase {
             }
             return mirror;
         }
+    }
+
+    /**
+     * Opens a mirror with the settings of the URL. Adds those of the database only if some definitions need them and none
+     * suffers, so a URL that loads everything keeps its meaning.
+     */
+    private CatalogMirror openFirstMirror(String user, String passwordHash) throws SQLException {
+        CatalogMirror first = openMirror(user, passwordHash, Map.of());
+        for (RecordedSettings recorded : List.of(recordedSettings, RecordedSettings.LOWER_CASE)) {
+            Map<String, String> before = settings;
+            Set<Integer> misfits = first.catalog().misfits();
+            if (misfits.isEmpty() || recorded.completing(before).equals(before)) {
+                continue;
+            }
+            settings = recorded.completing(before);
+            CatalogMirror discarded = first;
+            try {
+                CatalogMirror other = openMirror(user, passwordHash, Map.of());
+                Set<Integer> left = other.catalog().misfits();
+                if (left.size() < misfits.size() && misfits.containsAll(left)) {
+                    first = other;
+                    before = settings;
+                } else {
+                    discarded = other;
+                }
+            } finally {
+                settings = before;
+                discarded.close();
+            }
+        }
+        first.catalog().problems().forEach(problem -> LOG.warn("Incomplete catalog of {}: {}", name, problem.message()));
+        return first;
     }
 
     /**

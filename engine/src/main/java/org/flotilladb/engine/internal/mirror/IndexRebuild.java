@@ -101,6 +101,8 @@ public final class IndexRebuild {
     }
 
     private void run() {
+        // The entries of an index that has not loaded would stay in the old generation.
+        mirror.catalog().checkComplete();
         KeyTransaction change = mirror.keySpace()
                 .begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, true, LOCK_TIMEOUT_MS));
         boolean complete = false;

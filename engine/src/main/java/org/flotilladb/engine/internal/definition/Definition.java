@@ -1,0 +1,285 @@
+package org.flotilladb.engine.internal.definition;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.SqlScanner;
+import org.h2.engine.DbObject;
+import org.h2.util.StringUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One row of the catalog: the statement that creates an object. H2 cannot parse a statement whose dependencies are missing, so
+ * this class reads the tokens. H2 writes each name in quotes, and each object of a schema with the schema. Immutable.
+ */
+public final class Definition {
+    /** @param schema null for schemas, users, roles and columns */
+    public record Name(@Nullable String schema, String name) {
+        /** Equal for all names that some setting of the database takes for the same. */
+        Name folded() {
+            return new Name(schema == null ? null : StringUtils.toUpperEnglish(schema), StringUtils.toUpperEnglish(name));
+        }
+
+        String sql() {
+            return (schema == null ? "" : StringUtils.quoteIdentifier(schema) + ".") + StringUtils.quoteIdentifier(name);
+        }
+
+        @Override
+        public String toString() {
+            return schema == null ? name : schema + "." + name;
+        }
+    }
+
+    /**
+     * @param word a keyword or symbol; for names in quotes, the last of the parts that dots connect
+     * @param name the first two of these parts, from {@code start} to {@code end}; null for keywords and symbols
+     * @param depth the number of open parentheses
+     */
+    private record Token(String word, @Nullable Name name, int start, int end, int depth) {
+        boolean is(String keywordOrSymbol) {
+            return name == null && word.equals(keywordOrSymbol);
+        }
+    }
+
+    private static final List<String> KINDS = List.of(
+            "table",
+            "index",
+            "user",
+            "sequence",
+            "trigger",
+            "constraint",
+            "setting",
+            "role",
+            "grant",
+            "alias",
+            "schema",
+            "constant",
+            "domain",
+            "comment",
+            "aggregate",
+            "synonym");
+
+    private final int id;
+    private final int type;
+    private final String sql;
+    private final @Nullable Name name;
+    private final @Nullable Name owner;
+    /** The keywords outside parentheses. */
+    private final List<String> keywords;
+
+    private volatile @Nullable Set<Name> mentions;
+
+    /** @param type a constant of {@link DbObject} */
+    public Definition(int id, int type, String sql) {
+        this.id = id;
+        this.type = type;
+        this.sql = sql;
+        List<Name> names = new ArrayList<>();
+        keywords = new ArrayList<>();
+        for (Token token : tokens()) {
+            if (token.name != null) {
+                names.add(token.name);
+            } else if (token.depth == 0) {
+                keywords.add(token.word);
+            }
+        }
+        Name first = names.isEmpty() ? null : names.get(0);
+        Name second = names.size() < 2 ? null : names.get(1);
+        name = switch (type) {
+            case DbObject.SETTING, DbObject.RIGHT, DbObject.COMMENT -> null;
+            case DbObject.CONSTRAINT -> second;
+            default -> first;
+        };
+        owner = switch (type) {
+            case DbObject.INDEX, DbObject.TRIGGER -> second;
+            case DbObject.CONSTRAINT -> first;
+            default -> null;
+        };
+    }
+
+    public int id() {
+        return id;
+    }
+
+    public int type() {
+        return type;
+    }
+
+    public String sql() {
+        return sql;
+    }
+
+    /** Null for settings, grants and comments. */
+    public @Nullable Name name() {
+        return name;
+    }
+
+    /** Returns the table or domain of an index, constraint or trigger. */
+    public @Nullable Name owner() {
+        return owner;
+    }
+
+    /** Returns the type of the object that {@link #owner} names. */
+    int ownerType() {
+        return has("DOMAIN") ? DbObject.DOMAIN : DbObject.TABLE_OR_VIEW;
+    }
+
+    public boolean isInSchema() {
+        return name != null && name.schema != null;
+    }
+
+    boolean has(String keyword) {
+        return keywords.contains(keyword);
+    }
+
+    /** H2 creates such an object without its dependencies, and each use reports what is missing. */
+    boolean isForced() {
+        return keywords.indexOf("FORCE") == 1;
+    }
+
+    /** Whether this is a table with rows of its own, and no view or link. */
+    boolean isTable() {
+        return type == DbObject.TABLE_OR_VIEW && !isForced();
+    }
+
+    /** Whether this is an index, a primary key or a unique constraint. */
+    boolean isKey() {
+        return type == DbObject.INDEX || (type == DbObject.CONSTRAINT && (has("PRIMARY") || has("UNIQUE")));
+    }
+
+    /** Returns all names and their schemas, {@linkplain Name#folded folded}. Some are columns or aliases in queries. */
+    Set<Name> mentions() {
+        Set<Name> known = mentions;
+        if (known == null) {
+            known = new LinkedHashSet<>();
+            for (Token token : tokens()) {
+                if (token.name != null) {
+                    known.add(token.name.folded());
+                    known.add(new Name(null, token.word).folded());
+                    if (token.name.schema != null) {
+                        known.add(new Name(null, token.name.schema).folded());
+                    }
+                }
+            }
+            mentions = known;
+        }
+        return known;
+    }
+
+    boolean mentions(@Nullable Name other) {
+        return other != null && mentions().contains(other.folded());
+    }
+
+    /** Returns the name that follows a keyword outside parentheses, such as REFERENCES. */
+    @Nullable
+    Name nameAfter(String keyword) {
+        List<Token> tokens = tokens();
+        for (int i = 1; i < tokens.size(); i++) {
+            if (tokens.get(i - 1).is(keyword) && tokens.get(i).depth == 0) {
+                return tokens.get(i).name;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the names of the columns of a table. */
+    List<String> columns() {
+        List<String> columns = new ArrayList<>();
+        List<Token> tokens = isTable() ? tokens() : List.of();
+        int brackets = 0;
+        for (int i = 1; i < tokens.size(); i++) {
+            Token before = tokens.get(i - 1);
+            Token token = tokens.get(i);
+            brackets += before.is("[") ? 1 : before.is("]") ? -1 : 0;
+            if (token.name != null && token.depth == 1 && brackets == 0 && (before.is("(") || before.is(","))) {
+                columns.add(token.word);
+            }
+        }
+        return columns;
+    }
+
+    /** Returns the parameter of a table's engine, or null. */
+    public @Nullable String tableParameter() {
+        Name parameter = isTable() ? nameAfter("WITH") : null;
+        return parameter == null ? null : parameter.name;
+    }
+
+    /** Returns this definition with another name in each place of {@code from}. */
+    Definition renamed(Name from, Name to) {
+        StringBuilder text = new StringBuilder();
+        int copied = 0;
+        for (Token token : tokens()) {
+            if (from.equals(token.name)) {
+                text.append(sql, copied, token.start).append(to.sql());
+                copied = token.end;
+            }
+        }
+        return new Definition(id, type, text.append(sql, copied, sql.length()).toString());
+    }
+
+    private List<Token> tokens() {
+        String code = SqlScanner.code(sql);
+        List<Token> tokens = new ArrayList<>();
+        int depth = 0;
+        for (int start = 0, end; start < code.length(); start = end) {
+            char first = code.charAt(start);
+            end = start + 1;
+            if (beginsName(code, start)) {
+                end = endOfName(code, start);
+                String part = name(start, end);
+                Token token = new Token(part, new Name(null, part), start, end, depth);
+                for (int parts = 2; code.startsWith(".", end) && beginsName(code, end + 1); parts++) {
+                    int next = end + 1;
+                    end = endOfName(code, next);
+                    String last = name(next, end);
+                    token = parts == 2
+                            ? new Token(last, new Name(part, last), start, end, depth)
+                            : new Token(last, token.name, start, token.end, depth);
+                }
+                tokens.add(token);
+            } else if (first == '\'') {
+                end = after(code, first, end);
+            } else if (first != ' ') {
+                while (Character.isJavaIdentifierPart(first)
+                        && end < code.length()
+                        && Character.isJavaIdentifierPart(code.charAt(end))) {
+                    end++;
+                }
+                depth += first == '(' ? 1 : first == ')' ? -1 : 0;
+                tokens.add(new Token(code.substring(start, end), null, start, end, depth));
+            }
+        }
+        return tokens;
+    }
+
+    private static boolean beginsName(String code, int at) {
+        return code.startsWith("\"", at) || code.startsWith("U&\"", at);
+    }
+
+    private static int endOfName(String code, int start) {
+        int end = code.indexOf('"', start);
+        while (code.startsWith("\"", end)) {
+            end = after(code, '"', end + 1);
+        }
+        return end;
+    }
+
+    private static int after(String code, char quote, int from) {
+        int at = code.indexOf(quote, from);
+        return at < 0 ? code.length() : at + 1;
+    }
+
+    private String name(int start, int end) {
+        int first = sql.indexOf('"', start) + 1;
+        String text = sql.substring(first, Math.max(first, end - 1)).replace("\"\"", "\"");
+        return first == start + 1 ? text : StringUtils.decodeUnicodeStringSQL(text, '\\');
+    }
+
+    /** Names the object in messages. */
+    @Override
+    public String toString() {
+        String kind = type >= 0 && type < KINDS.size() ? KINDS.get(type) : "object";
+        return kind + " " + (name == null ? sql : name) + (owner == null ? "" : " of " + owner);
+    }
+}

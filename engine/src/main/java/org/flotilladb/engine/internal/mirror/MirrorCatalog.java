@@ -1,0 +1,225 @@
+package org.flotilladb.engine.internal.mirror;
+
+import java.util.Objects;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.definition.CatalogChange;
+import org.flotilladb.engine.internal.definition.Definition;
+import org.flotilladb.engine.internal.definition.DefinitionLoader;
+import org.flotilladb.engine.internal.definition.DefinitionSet;
+import org.flotilladb.engine.internal.definition.DuplicateNames;
+import org.flotilladb.engine.internal.definition.StandIns;
+import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.h2.H2ClassNames;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.ConnectionInfo;
+import org.h2.engine.Database;
+import org.h2.engine.DbObject;
+import org.h2.engine.Setting;
+
+/**
+ * The definitions that one mirror shows. It loads them when H2 starts, and verifies each change before its commit. Only the session
+ * that has locked the catalog changes it. All threads can ask what has not loaded.
+ */
+public final class MirrorCatalog {
+    /** These objects load on a stand-in, too. A trigger may also run SQL when it loads, which needs all other objects. */
+    private static final Set<Integer> AFTER_STAND_INS = Set.of(DbObject.TRIGGER, DbObject.RIGHT, DbObject.COMMENT);
+
+    private final CatalogMirror mirror;
+    private final DefinitionKeys keys;
+    private final Consumer<Database> builtIns;
+    private final DefinitionSet definitions = new DefinitionSet();
+    private final Map<Integer, UnloadedDefinition> unloaded = new ConcurrentSkipListMap<>();
+    /** The definitions whose stored text has the name of another object. */
+    private final Map<Integer, Definition> renamed = new ConcurrentSkipListMap<>();
+    /** The ids of the rows that were written since the last commit. Some of the writes may be undone. */
+    private final Set<Integer> touchedIds = new TreeSet<>();
+
+    private DefinitionLoader loader;
+
+    /** @param builtIns adds the objects to a database that definitions can use without defining them */
+    MirrorCatalog(CatalogMirror mirror, Consumer<Database> builtIns) {
+        this.mirror = mirror;
+        this.keys = new DefinitionKeys(mirror);
+        this.builtIns = builtIns;
+    }
+
+    /** Returns the definitions that have not loaded, with tables and domains before their parts. */
+    public List<UnloadedDefinition> unloaded() {
+        return unloaded.values().stream()
+                .sorted(Comparator.comparing(each -> each.definition().owner() != null))
+                .toList();
+    }
+
+    /** Throws if a definition has not loaded. */
+    void checkComplete() {
+        if (!unloaded.isEmpty()) {
+            throw unloaded().get(0).error();
+        }
+    }
+
+    /**
+     * Something that the user must know about a definition.
+     *
+     * @param table the name of the table that it concerns, with the schema; or null
+     */
+    public record Problem(String table, String message) {}
+
+    /** Returns the definitions that have not loaded, and the tables that had the name of another one. */
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        for (UnloadedDefinition each : unloaded()) {
+            Definition definition = each.definition();
+            Object table = definition.type() == DbObject.TABLE_OR_VIEW ? definition.name() : definition.owner();
+            problems.add(new Problem(Objects.toString(table, null), each.message()));
+        }
+        for (Definition each : renamed.values()) {
+            if (each.type() == DbObject.TABLE_OR_VIEW) {
+                problems.add(new Problem(
+                        String.valueOf(each.name()),
+                        "An earlier release has created two tables with one name. The second one is now the " + each
+                                + ": compare their rows, then drop or rename it."));
+            }
+        }
+        return problems;
+    }
+
+    /** Returns the prefixes of the keys of the tables that have not loaded. */
+    public List<byte[]> unloadedPrefixes() {
+        return unloaded().stream()
+                .map(each -> keys.prefix(each.definition()))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    // ---- loading ----------------------------------------------------------------------------------------------------
+
+    /** @param stored in the order of their ids */
+    void load(List<Definition> stored) {
+        Database database = mirror.database();
+        renamed.putAll(DuplicateNames.separate(stored, keys::hasEntries));
+        List<Definition> first = new ArrayList<>();
+        List<Definition> last = new ArrayList<>();
+        for (Definition each : stored) {
+            Definition definition = renamed.getOrDefault(each.id(), each);
+            definitions.put(definition);
+            (AFTER_STAND_INS.contains(definition.type()) ? last : first).add(definition);
+            // While H2 starts, this call only marks the id as used.
+            database.updateMeta(database.getSystemSession(), new Setting(database, each.id(), ""));
+        }
+        loader = newLoader(database);
+        StandIns standIns = new StandIns(database, keys);
+        loader.load(first).forEach((definition, reason) -> {
+            if (definition.type() == DbObject.SYNONYM) {
+                last.add(definition);
+            } else {
+                unloaded.put(definition.id(), standIns.add(definition, reason));
+            }
+        });
+        loader.load(last).forEach((definition, reason) -> {
+            // A comment fails only if its object is gone.
+            if (definition.type() != DbObject.COMMENT) {
+                unloaded.put(definition.id(), standIns.add(definition, reason));
+            }
+        });
+    }
+
+    private DefinitionLoader newLoader(Database database) {
+        H2ClassNames.install(database);
+        builtIns.accept(database);
+        return new DefinitionLoader(database, mirror.owner().recordedSettings().mode());
+    }
+
+    /** Returns whether H2 is creating the object of this stored definition. */
+    boolean isLoading(int id) {
+        return loader != null && loader.isLoading(id);
+    }
+
+    /** See {@link DefinitionLoader#misfits}. */
+    Set<Integer> misfits() {
+        return loader.misfits();
+    }
+
+    // ---- changes ----------------------------------------------------------------------------------------------------
+
+    void rowWritten(int id) {
+        touchedIds.add(id);
+    }
+
+    /** Throws if H2 is about to store a stand-in in the place of its definition. */
+    void checkUpdate(int id, int type, String sql) {
+        UnloadedDefinition each = unloaded.get(id);
+        if (each != null && !(each.definition().type() == type && each.definition().sql().equals(sql))) {
+            throw each.error();
+        }
+    }
+
+    /** Called before the commit of a transaction that has changed the catalog. Throws if the result would not load. */
+    void commits(KeyTransaction transaction) {
+        boolean wasEmpty = isEmpty();
+        int unloadedBefore = unloaded.size();
+        CatalogChange change = new CatalogChange(definitions, unloaded.values());
+        renamed.keySet().removeAll(touchedIds);
+        for (int id : touchedIds) {
+            byte[] value = transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id));
+            CatalogRow row = value == null ? null : new CatalogRow(value);
+            Definition next = row == null ? null : new Definition(id, row.type(), row.sql());
+            UnloadedDefinition standIn = unloaded.get(id);
+            if (standIn != null && (next == null || !next.sql().equals(standIn.definition().sql()))) {
+                unloaded.remove(id);
+            }
+            change.set(id, next);
+        }
+        touchedIds.clear();
+        if (!mirror.complete()) {
+            return;
+        }
+        // New ids could give the names to the other objects, so the first change stores them.
+        List<Definition> rewritten = new ArrayList<>(renamed.values());
+        renamed.clear();
+        rewritten.addAll(change.verify(mirror.database(), this::tryToLoad));
+        for (Definition each : rewritten) {
+            transaction.put(
+                    CatalogKeys.catalogRow(mirror.databaseId(), each.id()),
+                    CatalogRow.encode(each.id(), each.type(), each.sql()));
+        }
+        if (wasEmpty && !isEmpty()) {
+            transaction.put(
+                    CatalogKeys.settings(mirror.databaseId()),
+                    RecordedSettings.of(mirror.owner().settings(), mirror.database()).toBytes());
+        }
+        if (!rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
+            mirror.retire();
+        }
+    }
+
+    private boolean isEmpty() {
+        return definitions.all().stream().noneMatch(Definition::isInSchema);
+    }
+
+    /** Loads definitions into a database of H2 that has no rows and no key space. Returns those that fail. */
+    private Map<Definition, String> tryToLoad(Collection<Definition> some) {
+        Properties settings = new Properties();
+        settings.putAll(RecordedSettings.of(mirror.owner().settings(), mirror.database()).values());
+        Database trial = new Database(new ConnectionInfo("jdbc:h2:mem:", settings, "", ""), null);
+        try {
+            trial.getSystemSession().setQuirksMode(true);
+            return newLoader(trial)
+                    .load(some.stream()
+                            .filter(each -> each.type() != DbObject.SETTING && each.type() != DbObject.TRIGGER)
+                            .toList());
+        } finally {
+            trial.shutdownImmediately();
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package org.flotilladb.engine.internal.mirror;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.h2.engine.Database;
+import org.h2.engine.Mode;
+import org.h2.mode.DefaultNullOrdering;
+
+/**
+ * The settings with which the first object of a database was defined, as far as definitions can depend on them and H2 does not
+ * store them. Immutable.
+ */
+record RecordedSettings(Map<String, String> values) {
+    private static final String MODE = "MODE";
+    private static final String NULL_ORDERING = "DEFAULT_NULL_ORDERING";
+    private static final String TO_LOWER = "DATABASE_TO_LOWER";
+    private static final String TO_UPPER = "DATABASE_TO_UPPER";
+    private static final String ZERO_BASED_ENUMS = "ZERO_BASED_ENUMS";
+
+    /** Other settings of H2 can run code, and any client of the database can write the record. */
+    private static final Set<String> KEYS = Set.of(
+            MODE, NULL_ORDERING, TO_LOWER, TO_UPPER, ZERO_BASED_ENUMS, "CASE_INSENSITIVE_IDENTIFIERS", "DEFAULT_ESCAPE");
+
+    /** What a database of an earlier release may need, which has no record. */
+    static final RecordedSettings LOWER_CASE = new RecordedSettings(Map.of(TO_LOWER, "TRUE"));
+
+    /** @param url the settings with which the database was opened. SET may have changed some of them */
+    static RecordedSettings of(Map<String, String> url, Database database) {
+        Map<String, String> values = new TreeMap<>(url);
+        values.keySet().retainAll(KEYS);
+        values.put(MODE, database.getMode().getName());
+        values.put(NULL_ORDERING, database.getDefaultNullOrdering().name());
+        values.remove(MODE, Mode.getRegular().getName());
+        values.remove(NULL_ORDERING, DefaultNullOrdering.LOW.name());
+        return new RecordedSettings(values);
+    }
+
+    /** @param stored null if the database has no record */
+    static RecordedSettings of(byte[] stored) {
+        Map<String, String> values = new TreeMap<>();
+        RowReader in = new RowReader(stored == null ? new byte[1] : stored);
+        for (int left = in.count(); left > 0; left--) {
+            values.put(in.text(), in.text());
+        }
+        values.keySet().retainAll(KEYS);
+        values.computeIfPresent(MODE, (key, name) -> Mode.getInstance(name) == null ? null : name);
+        return new RecordedSettings(values);
+    }
+
+    byte[] toBytes() {
+        RowWriter out = new RowWriter();
+        out.number(values.size());
+        values.forEach((key, value) -> {
+            out.text(key);
+            out.text(value);
+        });
+        return out.toBytes();
+    }
+
+    Mode mode() {
+        return values.containsKey(MODE) ? Mode.getInstance(values.get(MODE)) : Mode.getRegular();
+    }
+
+    /** Adds the settings that a URL omits. */
+    Map<String, String> completing(Map<String, String> url) {
+        Map<String, String> all = new TreeMap<>(values);
+        if (url.containsKey(TO_LOWER) || url.containsKey(TO_UPPER)) {
+            all.keySet().removeAll(Set.of(TO_LOWER, TO_UPPER));
+        }
+        all.putAll(url);
+        return all;
+    }
+
+    /** Adds the setting that the keys of index entries depend on. All definitions would load without it. */
+    Map<String, String> completingKeyFormat(Map<String, String> url) {
+        Map<String, String> all = new TreeMap<>(url);
+        all.computeIfAbsent(ZERO_BASED_ENUMS, values::get);
+        return all;
+    }
+}
