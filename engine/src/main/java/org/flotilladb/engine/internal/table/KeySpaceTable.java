@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.HashSet;
+import org.h2.engine.DbObject;
+import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -523,6 +526,14 @@ public class KeySpaceTable extends TableBase {
     @Override
     public void checkSupportAlter() {}
 
+    /** H2 rejects a table that needs one with a higher id, because its own loader follows the ids. Ours does not. */
+    @Override
+    public void addDependencies(HashSet<DbObject> dependencies) {
+        if (!h2.isStarting()) {
+            super.addDependencies(dependencies);
+        }
+    }
+
     @Override
     public TableType getTableType() {
         return TableType.TABLE;
@@ -550,6 +561,7 @@ public class KeySpaceTable extends TableBase {
 
     @Override
     public boolean canTruncate() {
+        UnloadedConstraint.checkNone(this);
         return getCheckForeignKeyConstraints() && h2.getReferentialIntegrity() ? !isReferenced() : true;
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,6 +61,12 @@ public abstract class MirrorContext {
 
     /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
     public abstract void publish();
+
+    /**
+     * Called before the commit of a transaction that has changed the catalog. If the new catalog would not load, rolls the
+     * transaction back and throws a {@code KeySpaceException}.
+     */
+    public abstract void catalogCommits(KeyTransaction transaction);
 
     /** Creates the connection of a table with the sequences of its columns. */
     public abstract RowSequences rowSequences(KeySpaceTable table);

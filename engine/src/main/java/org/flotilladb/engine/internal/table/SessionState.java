@@ -571,6 +571,7 @@ public final class SessionState {
     }
 
     private void commitCatalog(KeyTransaction ending, SchemaChange ended) {
+        mirror.catalogCommits(ending);
         ended.complete(ending);
         commits++;
         ending.commit();
