@@ -46,7 +46,7 @@ public class LoadErrorsTest {
     }
 
     @Test
-    void objectsWithoutTheirJavaClassAreIgnored() throws SQLException {
+    void databaseOpensWithoutTheJavaClassOfAnAlias() throws SQLException {
         SqlSession first = fixture.session();
         run(first, "CREATE FORCE ALIAS MISSING FOR 'missing.Type.method'", "CREATE TABLE T(ID INT PRIMARY KEY)");
         check(fixture.session(), "SELECT COUNT(*) FROM T", "0");
