@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.check;
 
+import org.flotilladb.engine.internal.mirror.MirrorCatalog;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -41,7 +43,7 @@ public final class CheckFunctions {
     }
 
     private static ResultSet check(Connection connection, boolean all, String tableName) throws SQLException {
-        SimpleResultSet result = new SimpleResultSet();
+        SimpleResultSet result = AdminNames.newResult(connection);
         result.addColumn("FINDING", Types.VARCHAR, 20, 0);
         result.addColumn("DAMAGE", Types.BOOLEAN, 1, 0);
         result.addColumn("TABLE_NAME", Types.VARCHAR, 1000, 0);
@@ -80,6 +82,11 @@ public final class CheckFunctions {
     private static CheckReport run(SessionLocal session, KeySpaceTable only) {
         CatalogMirror mirror = CatalogMirror.of(session);
         CheckReport report = new CheckReport();
+        for (MirrorCatalog.Problem problem : mirror.catalog().problems()) {
+            if (only == null || only.qualifiedName().equals(problem.table())) {
+                report.add(new Finding(CheckReport.Kind.DEFINITION, problem.table(), null, null, null, problem.message()));
+            }
+        }
         OrphanedKeyCheck leftOvers = new OrphanedKeyCheck(session, report);
         byte[] range = only == null
                 ? CatalogKeys.tables(mirror.databaseId())

@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.HashSet;
+import org.h2.engine.DbObject;
+import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -544,6 +547,14 @@ public class KeySpaceTable extends TableBase implements StoredTable {
     @Override
     public void checkSupportAlter() {}
 
+    /** H2 rejects a table that needs one with a higher id, because its own loader follows the ids. Ours does not. */
+    @Override
+    public void addDependencies(HashSet<DbObject> dependencies) {
+        if (!h2.isStarting()) {
+            super.addDependencies(dependencies);
+        }
+    }
+
     @Override
     public TableType getTableType() {
         return TableType.TABLE;
@@ -571,6 +582,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
 
     @Override
     public boolean canTruncate() {
+        UnloadedConstraint.checkNone(this);
         return getCheckForeignKeyConstraints() && h2.getReferentialIntegrity() ? !isReferenced() : true;
     }
 

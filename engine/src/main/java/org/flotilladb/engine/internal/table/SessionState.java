@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
@@ -82,6 +83,11 @@ public final class SessionState extends SessionTransaction {
     @Override
     protected void ended(SessionLocal session) {
         locks.releaseTables(session);
+    }
+
+    @Override
+    protected void catalogCommits(KeyTransaction transaction) {
+        mirror.catalogCommits(transaction);
     }
 
     @Override

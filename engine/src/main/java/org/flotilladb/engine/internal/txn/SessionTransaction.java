@@ -121,6 +121,9 @@ public abstract class SessionTransaction {
     /** Called after a commit or rollback. */
     protected abstract void ended(SessionLocal session);
 
+    /** Called before the commit of a change of the catalog. Rolls the transaction back and throws if the new catalog would not load. */
+    protected abstract void catalogCommits(KeyTransaction transaction);
+
     /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
     protected abstract void publishMirror();
 
@@ -572,6 +575,7 @@ public abstract class SessionTransaction {
     }
 
     private void commitCatalog(KeyTransaction ending, CatalogWrite write) {
+        catalogCommits(ending);
         write.change.complete(ending);
         commits++;
         ending.commit();
