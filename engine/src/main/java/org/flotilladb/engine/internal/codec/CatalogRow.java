@@ -37,11 +37,6 @@ public final class CatalogRow {
         return values[SQL_COLUMN].getString();
     }
 
-    public static byte[] encode(int id, int type, String sql) {
-        return RowCodec.encode(
-                new Value[] {ValueInteger.get(id), ValueInteger.get(0), ValueInteger.get(type), ValueVarchar.get(sql)});
-    }
-
     /** Encodes this row with another statement. */
     public byte[] encodeWith(String sql) {
         Value[] changed = values.clone();
