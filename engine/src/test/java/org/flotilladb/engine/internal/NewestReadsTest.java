@@ -185,6 +185,16 @@ class NewestReadsTest {
         assertEquals("42S02", fails(session, "SELECT COUNT(*) FROM U").getSQLState());
     }
 
+    @Test
+    void queryAfterFailedSchemaChangeSeesOldTable() throws SQLException {
+        SqlSession open = databases.get(1).connect("SA", new char[0], map());
+        open.setAutoCommit(false);
+        check(open, "SELECT SUM(V) FROM T", "30");
+        assertEquals("23505", fails(session, "ALTER TABLE T ADD W INT DEFAULT 1 UNIQUE").getSQLState());
+        check(session, "SELECT * FROM T WHERE ID = 1", "1,10");
+        check(open, "SELECT * FROM T WHERE ID = 1", "1,10");
+    }
+
     private void createObjects() throws SQLException {
         run(
                 session,

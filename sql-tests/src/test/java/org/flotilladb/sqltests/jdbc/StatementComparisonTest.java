@@ -162,6 +162,11 @@ class StatementComparisonTest {
                 if (!expected.equals(found)) {
                     return new Difference(i + 1, "result", found + " instead of " + expected);
                 }
+                if (dimensions.contains(Dimension.LOCKS) && found.startsWith("error")) {
+                    // Unlike H2, a failed statement keeps its locks until the transaction ends.
+                    h2.outcome(step.session, "ROLLBACK");
+                    ours.outcome(step.session, "ROLLBACK");
+                }
                 if (i + 1 < fixed && !varies) {
                     continue;
                 }

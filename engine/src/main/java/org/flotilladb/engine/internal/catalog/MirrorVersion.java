@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.catalog;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Collection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +27,7 @@ public final class MirrorVersion {
     private volatile long epoch;
 
     private volatile boolean retired;
+    private final Set<Long> spoiled = ConcurrentHashMap.newKeySet();
 
     public MirrorVersion(AutonomousTransactions transactions, long databaseId) {
         this.transactions = transactions;
@@ -62,6 +65,16 @@ public final class MirrorVersion {
     /** Marks the mirror as outdated: no transaction begins on it any more. */
     public void retire() {
         retired = true;
+    }
+
+    /** Records tables whose objects may still show a DDL statement that was undone. */
+    public void spoil(Collection<Long> tables) {
+        spoiled.addAll(tables);
+    }
+
+    /** Returns whether the objects of a table may not fit its keys, although the catalog has the version of the mirror. */
+    public boolean isSpoiled(long table) {
+        return retired && spoiled.contains(table);
     }
 
     /** Reads the newest version before the mirror loads the catalog. */

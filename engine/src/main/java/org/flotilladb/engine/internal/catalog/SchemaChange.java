@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import java.util.Set;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.TreeSet;
@@ -64,6 +65,10 @@ public final class SchemaChange {
 
     private byte[] announcementKey() {
         return CatalogKeys.announcement(mirror.databaseId());
+    }
+
+    public Set<Long> fencedTables() {
+        return tables;
     }
 
     public boolean fences(long table) {

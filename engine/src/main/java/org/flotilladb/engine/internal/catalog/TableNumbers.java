@@ -37,6 +37,10 @@ public final class TableNumbers {
         return next;
     }
 
+    public Set<Long> made() {
+        return made;
+    }
+
     /** Called when a part of the transaction was undone. This part may contain the DROP. */
     public void undone() {
         dropped.clear();

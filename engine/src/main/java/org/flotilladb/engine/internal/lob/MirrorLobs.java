@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.lob;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.Database;
 import org.h2.message.DbException;
 import org.h2.store.LobStorageInterface;
@@ -20,17 +19,8 @@ public final class MirrorLobs implements LobStorageInterface {
 
     private final LobStorageInterface h2;
 
-    private MirrorLobs(LobStorageInterface h2) {
+    public MirrorLobs(LobStorageInterface h2) {
         this.h2 = h2;
-    }
-
-    /** H2 has no setting for the storage, so this method writes the field. */
-    public static void install(Database database) {
-        LobStorageInterface known = database.getLobStorage();
-        if (known instanceof MirrorLobs) {
-            return;
-        }
-        H2Fields.LOB_STORAGE.set(database, new MirrorLobs(known));
     }
 
     @Override

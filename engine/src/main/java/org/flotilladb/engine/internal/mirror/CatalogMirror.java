@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.sql.SQLException;
@@ -68,7 +69,8 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
             InvalidViews.nameColumns(mirror.database());
-            MirrorLobs.install(mirror.database());
+            // H2 has no setting for the storage.
+            H2Fields.LOB_STORAGE.set(mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
             mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());
             mirror.textIndexes().verify(mirror.keeperSession);

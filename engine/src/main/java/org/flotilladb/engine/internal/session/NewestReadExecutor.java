@@ -68,6 +68,10 @@ final class NewestReadExecutor {
         if (reason != null) {
             return Outcome.refused(reason);
         }
+        if (connection.mirror().retired() && !connection.state().inTransaction()) {
+            // A DDL statement that was undone retires the mirror without a new version of the catalog.
+            return Outcome.refused(RemoteReadReason.CATALOG_CHANGED);
+        }
         if (history.pause > 0) {
             history.pause--;
             return Outcome.refused(history.pauseReason);
@@ -158,7 +162,7 @@ final class NewestReadExecutor {
     /** Returns whether a replica in this process shows that the mirror has the newest catalog. */
     boolean isMirrorNewest() {
         CatalogMirror mirror = connection.mirror();
-        if (!mirror.keySpace().servesNewest()) {
+        if (!mirror.keySpace().servesNewest() || mirror.retired()) {
             return false;
         }
         KeyTransaction reader = mirror.transactions().newestReader();

@@ -563,6 +563,11 @@ public abstract class SessionTransaction {
             throw SqlErrorConverter.convert(e);
         } finally {
             rowCounts.end(committed);
+            if (write != null && !keepsMirror) {
+                // Transactions that are open on this mirror cannot leave it.
+                catalogVersion.spoil(write.change.fencedTables());
+                catalogVersion.spoil(tableNumbers.made());
+            }
             if (write != null) {
                 write.change.withdraw();
             }
