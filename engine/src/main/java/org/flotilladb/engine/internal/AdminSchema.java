@@ -1,12 +1,11 @@
 package org.flotilladb.engine.internal;
 
-import org.h2.util.StringUtils;
-import org.flotilladb.engine.internal.admin.AdminNames;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.admin.AdminFunctions;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.ClusterTables;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.admin.JobFunctions;
@@ -24,6 +23,7 @@ import org.h2.schema.Schema;
 import org.h2.schema.SchemaObject;
 import org.h2.schema.UserDefinedFunction;
 import org.h2.table.Table;
+import org.h2.util.StringUtils;
 
 /**
  * The schema FLOTILLA, with the functions that every database has and the tables that show the cluster. Each mirror
@@ -137,7 +137,9 @@ final class AdminSchema extends Schema {
 
     /** The functions of H2 ignore the case too, also with DATABASE_TO_UPPER=FALSE. */
     private String ownCase(String name) {
-        return database.getSettings().databaseToLower ? StringUtils.toLowerEnglish(name) : StringUtils.toUpperEnglish(name);
+        return database.getSettings().databaseToLower
+                ? StringUtils.toLowerEnglish(name)
+                : StringUtils.toUpperEnglish(name);
     }
 
     @Override

@@ -1,14 +1,14 @@
 package org.flotilladb.engine.internal;
 
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import java.util.ArrayList;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.CatalogTable;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.TableEngine;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.message.DbException;

@@ -13,8 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Processes whose URLs have other settings than those with which the objects were defined. */
 class RecordedSettingsTest {
-    private static final String MODE = "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'MODE'";
-    private static final String MYSQL_TABLE = "CREATE TABLE t (id INT PRIMARY KEY, made INT DEFAULT (UNIX_TIMESTAMP()))";
+    private static final String MODE =
+            "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'MODE'";
+    private static final String MYSQL_TABLE =
+            "CREATE TABLE t (id INT PRIMARY KEY, made INT DEFAULT (UNIX_TIMESTAMP()))";
 
     private final SqlFixture fixture = new SqlFixture();
 
@@ -67,7 +69,11 @@ class RecordedSettingsTest {
     void tablesOfTheOtherCaseAreInASchemaOfTheirOwn() throws SQLException {
         run(fixture.session(), "CREATE TABLE t AS SELECT 1 AS id");
         SqlSession lower = fixture.session("DATABASE_TO_LOWER=TRUE");
-        run(lower, "CREATE TABLE t AS SELECT 2 AS id", "CREATE TABLE u (id INT)", "CREATE INDEX i ON \"PUBLIC\".\"T\" (\"ID\")");
+        run(
+                lower,
+                "CREATE TABLE t AS SELECT 2 AS id",
+                "CREATE TABLE u (id INT)",
+                "CREATE INDEX i ON \"PUBLIC\".\"T\" (\"ID\")");
         check(lower, "SELECT * FROM \"PUBLIC\".\"T\", t", "1,2");
         check(fixture.session(), "SELECT * FROM t, \"public\".\"t\"", "1,2");
     }

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 class UnloadedDefinitionsTest {
     private static final String PRESENT = "java.lang.Math";
     private static final String MISSING = "missing.Type";
-    private static final String FINDINGS = "SELECT DISTINCT FINDING, TABLE_NAME FROM FLOTILLA_CHECK() WHERE DAMAGE IS NOT NULL";
+    private static final String FINDINGS =
+            "SELECT DISTINCT FINDING, TABLE_NAME FROM FLOTILLA_CHECK() WHERE DAMAGE IS NOT NULL";
 
     private final SqlFixture fixture = new SqlFixture();
     private final StoredCatalog catalog = new StoredCatalog(fixture);
@@ -95,7 +96,10 @@ class UnloadedDefinitionsTest {
                 "SCRIPT NODATA");
         assertEquals("55000", fails(tool, "SELECT * FROM t").getSQLState());
         check(tool, FINDINGS, "DEFINITION,PUBLIC.CHILD;DEFINITION,PUBLIC.T");
-        for (String table : query(tool, "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_SCHEMA = 'INFORMATION_SCHEMA'").split(";")) {
+        for (String table : query(
+                        tool,
+                        "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_SCHEMA = 'INFORMATION_SCHEMA'")
+                .split(";")) {
             query(tool, "SELECT * FROM INFORMATION_SCHEMA." + table);
         }
     }
@@ -168,7 +172,8 @@ class UnloadedDefinitionsTest {
 
     @Test
     void tableWithoutItsCheckIsReadOnly() throws SQLException {
-        SqlSession tool = withoutClass("ALTER TABLE parent ADD x INT", "ALTER TABLE parent ADD CONSTRAINT c CHECK f(id) > 0");
+        SqlSession tool =
+                withoutClass("ALTER TABLE parent ADD x INT", "ALTER TABLE parent ADD CONSTRAINT c CHECK f(id) > 0");
         check(tool, "SELECT id FROM parent", "1;2");
         assertExplained(
                 tool,
@@ -232,7 +237,11 @@ class UnloadedDefinitionsTest {
 
     @Test
     void definitionLoadsWhenItsDependencyIsCreated() throws SQLException {
-        run(application, "CREATE SEQUENCE s", "CREATE DOMAIN d AS INT DEFAULT NEXT VALUE FOR s", "CREATE TABLE t (v d)");
+        run(
+                application,
+                "CREATE SEQUENCE s",
+                "CREATE DOMAIN d AS INT DEFAULT NEXT VALUE FOR s",
+                "CREATE TABLE t (v d)");
         catalog.replace("FOR \"PUBLIC\".\"S\"", "FOR \"PUBLIC\".\"GONE\"");
         SqlSession tool = fixture.session();
         assertExplained(tool, "GONE", "SELECT * FROM t");
@@ -261,13 +270,16 @@ class UnloadedDefinitionsTest {
         catalog.replace("\"TWIN\"", "\"T\"");
         catalog.replace("\"J\"", "\"I\"");
         SqlSession tool = fixture.session();
-        String second = query(tool, "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME LIKE 'T_DUPLICATE%'");
+        String second =
+                query(tool, "SELECT TABLE_NAME FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME LIKE 'T_DUPLICATE%'");
         check(tool, FINDINGS, "DEFINITION,PUBLIC." + second);
         run(tool, "ALTER TABLE t ADD z INT");
         SqlSession later = fixture.session();
         check(later, "SELECT id FROM t WHERE v = 10", "1");
         check(later, "SELECT id FROM " + second + " WHERE v = 20", "2");
-        assertEquals("23505", fails(later, "INSERT INTO " + second + " VALUES (20, 3)").getSQLState());
+        assertEquals(
+                "23505",
+                fails(later, "INSERT INTO " + second + " VALUES (20, 3)").getSQLState());
         check(later, FINDINGS, "");
     }
 }

@@ -31,8 +31,7 @@ final class KeySpread {
 
     /** Splits a table into its parts. */
     static void split(Connection connection, String table) throws SQLException {
-        StringBuilder call =
-                new StringBuilder("CALL FLOTILLA_SPLIT('" + table + "'");
+        StringBuilder call = new StringBuilder("CALL FLOTILLA_SPLIT('" + table + "'");
         for (int part = 1; part < PARTS; part++) {
             call.append(", ").append(part * PART_ROWS);
         }

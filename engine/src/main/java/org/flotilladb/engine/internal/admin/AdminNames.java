@@ -18,7 +18,8 @@ public final class AdminNames {
 
     /** Returns an empty result for a function. Its columns are added with names in upper case. */
     public static SimpleResultSet newResult(Connection connection) throws SQLException {
-        Database database = ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession()).getDatabase();
+        Database database =
+                ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession()).getDatabase();
         return new SimpleResultSet() {
             @Override
             public void addColumn(String name, int sqlType, int precision, int scale) {

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.admin;
 
-import org.flotilladb.engine.internal.definition.UnloadedTable;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -10,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.definition.UnloadedTable;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.KeySpaceTable;

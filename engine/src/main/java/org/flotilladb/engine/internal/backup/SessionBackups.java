@@ -1,15 +1,15 @@
 package org.flotilladb.engine.internal.backup;
 
-import java.util.List;
-import org.flotilladb.engine.internal.definition.UnloadedDefinition;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;

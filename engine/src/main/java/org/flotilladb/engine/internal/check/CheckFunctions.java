@@ -1,7 +1,5 @@
 package org.flotilladb.engine.internal.check;
 
-import org.flotilladb.engine.internal.mirror.MirrorCatalog;
-import org.flotilladb.engine.internal.admin.AdminNames;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,12 +7,14 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.MirrorCatalog;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -84,7 +84,8 @@ public final class CheckFunctions {
         CheckReport report = new CheckReport();
         for (MirrorCatalog.Problem problem : mirror.catalog().problems()) {
             if (only == null || only.qualifiedName().equals(problem.table())) {
-                report.add(new Finding(CheckReport.Kind.DEFINITION, problem.table(), null, null, null, problem.message()));
+                report.add(
+                        new Finding(CheckReport.Kind.DEFINITION, problem.table(), null, null, null, problem.message()));
             }
         }
         OrphanedKeyCheck leftOvers = new OrphanedKeyCheck(session, report);

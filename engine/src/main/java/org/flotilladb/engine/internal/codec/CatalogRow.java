@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.codec;
 
-import org.h2.value.ValueInteger;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
+import org.h2.value.ValueInteger;
 import org.h2.value.ValueVarchar;
 
 /** A stored row of H2's catalog table, for code that reads the catalog without a mirror. Immutable. */

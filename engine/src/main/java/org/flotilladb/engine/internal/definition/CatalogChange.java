@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.definition;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,8 @@ import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Database;
 import org.h2.engine.DbObject;
+import org.h2.engine.SessionLocal;
+import org.h2.message.DbException;
 import org.h2.schema.Schema;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +58,8 @@ public final class CatalogChange {
     /** Returns whether a definition that did not load might load now. */
     public boolean concernsUnloaded() {
         return unloaded.stream()
-                .anyMatch(each -> written.stream().anyMatch(next -> each.definition().mentions(next.name())));
+                .anyMatch(each ->
+                        written.stream().anyMatch(next -> each.definition().mentions(next.name())));
     }
 
     /**
@@ -70,7 +74,7 @@ public final class CatalogChange {
         Set<Definition> affected = new LinkedHashSet<>(written);
         affected.addAll(catalog.dependents(former));
         affected.removeIf(this::needsNoTrial);
-        if (affected.isEmpty()) {
+        if (affected.isEmpty() || (former.isEmpty() && affected.stream().allMatch(each -> isSimple(each, live)))) {
             return List.of();
         }
         List<Definition> refreshed = new ArrayList<>();
@@ -79,6 +83,8 @@ public final class CatalogChange {
         if (failed.isEmpty()) {
             return refreshed;
         }
+        Map<Integer, String> firstReasons = new HashMap<>();
+        failed.forEach((definition, reason) -> firstReasons.put(definition.id(), reason));
         for (Definition stale : failed.keySet()) {
             Definition fresh = refresh(stale, live);
             if (!fresh.sql().equals(stale.sql())) {
@@ -88,7 +94,8 @@ public final class CatalogChange {
             }
         }
         // Names do not show all dependencies, so only the whole catalog can prove a failure.
-        trial.apply(catalog.all()).forEach((definition, reason) -> {
+        trial.apply(catalog.all()).forEach((definition, lastReason) -> {
+            String reason = firstReasons.getOrDefault(definition.id(), lastReason);
             if (affected.contains(definition) && definition.type() != DbObject.COMMENT) {
                 throw refused("the " + definition + " would not load when the database is opened again. " + reason
                         + " Change or drop it first, or define it in another way.");
@@ -97,6 +104,7 @@ public final class CatalogChange {
         return refreshed;
     }
 
+    /** Returns whether the definition loads in any case, or did not load before. */
     private boolean needsNoTrial(Definition definition) {
         boolean loadsOnStandIn = definition.name() == null || definition.type() == DbObject.SYNONYM;
         return definition.isForced()
@@ -105,6 +113,29 @@ public final class CatalogChange {
                         .map(UnloadedDefinition::definition)
                         .anyMatch(each ->
                                 each.id() == definition.id() || (loadsOnStandIn && definition.mentions(each.name())));
+    }
+
+    /**
+     * New definitions cannot form a cycle or outdate another one. So they load if H2 can parse them, and if they use only stored
+     * objects that run no code. This saves the trial for most statements of a migration.
+     */
+    private boolean isSimple(Definition added, Database live) {
+        for (Name name : added.mentions()) {
+            List<Definition> used = catalog.named(name);
+            if (name.schema() != null && (used.isEmpty() || used.stream().anyMatch(this::needsNoTrial))) {
+                return false;
+            }
+        }
+        SessionLocal parser = live.getSystemSession();
+        parser.lock();
+        try {
+            parser.prepare(added.sql());
+            return true;
+        } catch (DbException e) {
+            return false;
+        } finally {
+            parser.unlock();
+        }
     }
 
     /** Other processes may load the definition, and this one cannot try what becomes of it. */
@@ -127,7 +158,9 @@ public final class CatalogChange {
         Definition after = catalog.successorOf(before);
         if (after == null) {
             // A column may have the name of a dropped user or schema, and a constraint that of its table.
-            return before.isInSchema() ? before.owner() == null : before.type() == DbObject.SCHEMA && usesSchema(user, before);
+            return before.isInSchema()
+                    ? before.owner() == null
+                    : before.type() == DbObject.SCHEMA && usesSchema(user, before);
         }
         List<String> lost = before.columns();
         lost.removeAll(after.columns());
@@ -136,7 +169,9 @@ public final class CatalogChange {
 
     private static boolean usesSchema(Definition user, Definition schema) {
         Name name = schema.name();
-        return name != null && user.mentions().stream().anyMatch(each -> name.folded().name().equals(each.schema()));
+        return name != null
+                && user.mentions().stream()
+                        .anyMatch(each -> name.folded().name().equals(each.schema()));
     }
 
     /** Returns the definition with the present names of its dependencies. */

@@ -18,11 +18,13 @@ public final class Definition {
     public record Name(@Nullable String schema, String name) {
         /** Equal for all names that some setting of the database takes for the same. */
         Name folded() {
-            return new Name(schema == null ? null : StringUtils.toUpperEnglish(schema), StringUtils.toUpperEnglish(name));
+            return new Name(
+                    schema == null ? null : StringUtils.toUpperEnglish(schema), StringUtils.toUpperEnglish(name));
         }
 
         String sql() {
-            return (schema == null ? "" : StringUtils.quoteIdentifier(schema) + ".") + StringUtils.quoteIdentifier(name);
+            return (schema == null ? "" : StringUtils.quoteIdentifier(schema) + ".")
+                    + StringUtils.quoteIdentifier(name);
         }
 
         @Override

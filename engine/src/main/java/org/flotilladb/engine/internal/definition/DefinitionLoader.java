@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.definition;
 
-import org.flotilladb.engine.internal.h2.InvalidViews;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.definition.Definition.Name;
+import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
@@ -131,7 +131,8 @@ public final class DefinitionLoader {
             if (name != null && other.equals(name.schema())) {
                 misfits.add(definition.id());
                 if (database.findSchema(other) == null) {
-                    database.addDatabaseObject(session, new Schema(database, 0, other, database.getSystemUser(), false));
+                    database.addDatabaseObject(
+                            session, new Schema(database, 0, other, database.getSystemUser(), false));
                 }
             }
         }

@@ -33,7 +33,9 @@ public final class DefinitionSet {
         byId.put(definition.id(), definition);
         Name name = definition.name();
         if (name != null) {
-            byFoldedName.computeIfAbsent(name.folded(), key -> new ArrayList<>(1)).add(definition);
+            byFoldedName
+                    .computeIfAbsent(name.folded(), key -> new ArrayList<>(1))
+                    .add(definition);
         }
     }
 
@@ -41,8 +43,13 @@ public final class DefinitionSet {
         Definition removed = byId.remove(id);
         Name name = removed == null ? null : removed.name();
         if (name != null) {
-            byFoldedName.computeIfPresent(name.folded(), (key, same) -> same.remove(removed) && same.isEmpty() ? null : same);
+            byFoldedName.computeIfPresent(
+                    name.folded(), (key, same) -> same.remove(removed) && same.isEmpty() ? null : same);
         }
+    }
+
+    List<Definition> named(Name folded) {
+        return byFoldedName.getOrDefault(folded, List.of());
     }
 
     /** Returns the definition with the type and the exact name of another one, or null. */
@@ -51,7 +58,7 @@ public final class DefinitionSet {
         Name name = former.name();
         return name == null
                 ? null
-                : byFoldedName.getOrDefault(name.folded(), List.of()).stream()
+                : named(name.folded()).stream()
                         .filter(each -> each.type() == former.type() && name.equals(each.name()))
                         .findFirst()
                         .orElse(null);
@@ -62,7 +69,7 @@ public final class DefinitionSet {
         Set<Definition> found = new LinkedHashSet<>(definitions);
         for (ArrayDeque<Definition> open = new ArrayDeque<>(found); !open.isEmpty(); ) {
             for (Name name : open.remove().mentions()) {
-                byFoldedName.getOrDefault(name, List.of()).stream().filter(found::add).forEach(open::add);
+                named(name).stream().filter(found::add).forEach(open::add);
             }
         }
         return found;

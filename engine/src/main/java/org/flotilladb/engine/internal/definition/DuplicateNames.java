@@ -76,7 +76,9 @@ public final class DuplicateNames {
         }
         List<Definition> withEntries = tables.size() < 2 || attached.type() != DbObject.INDEX
                 ? List.of()
-                : tables.stream().filter(table -> hasEntries.test(table, attached)).toList();
+                : tables.stream()
+                        .filter(table -> hasEntries.test(table, attached))
+                        .toList();
         return createdBefore(attached, withEntries.isEmpty() ? tables : withEntries);
     }
 

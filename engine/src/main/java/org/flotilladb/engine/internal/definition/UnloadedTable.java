@@ -167,7 +167,15 @@ public final class UnloadedTable extends Table {
     }
 
     @Override
-    public Index addIndex(SessionLocal session, String name, int id, IndexColumn[] columns, int uniqueColumnCount, IndexType type, boolean create, String comment) {
+    public Index addIndex(
+            SessionLocal session,
+            String name,
+            int id,
+            IndexColumn[] columns,
+            int uniqueColumnCount,
+            IndexType type,
+            boolean create,
+            String comment) {
         throw unloaded.error();
     }
 }

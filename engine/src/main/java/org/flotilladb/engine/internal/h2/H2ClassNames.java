@@ -65,7 +65,8 @@ public final class H2ClassNames {
             return ownName(name.group());
         }
         // The one jar has the classes that applications use in these two packages under their original names.
-        boolean stays = OWN.equals(RELOCATED) && (name.group(1).equals("api.*") || name.group(1).equals("tools.*"));
+        boolean stays = OWN.equals(RELOCATED)
+                && (name.group(1).equals("api.*") || name.group(1).equals("tools.*"));
         return stays ? name.group() : OWN + name.group(1);
     }
 

@@ -88,7 +88,14 @@ final class CatalogIndex extends Index {
     }
 
     @Override
-    public double getCost(SessionLocal session, int[] masks, TableFilter[] filters, int filter, SortOrder order, AllColumnsForPlan columns, boolean isSelect) {
+    public double getCost(
+            SessionLocal session,
+            int[] masks,
+            TableFilter[] filters,
+            int filter,
+            SortOrder order,
+            AllColumnsForPlan columns,
+            boolean isSelect) {
         throw onlySearches();
     }
 

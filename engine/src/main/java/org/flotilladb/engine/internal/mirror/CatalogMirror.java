@@ -1,7 +1,5 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.engine.internal.h2.InvalidViews;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Properties;
@@ -9,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
+import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.h2.OutOfMemoryListener;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
@@ -18,6 +17,7 @@ import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.RowSequences;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;

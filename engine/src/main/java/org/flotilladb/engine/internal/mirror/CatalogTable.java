@@ -1,12 +1,8 @@
 package org.flotilladb.engine.internal.mirror;
 
-import java.util.function.Consumer;
-import org.h2.engine.Database;
-import org.h2.index.Index;
-import org.h2.index.IndexType;
-import org.h2.table.IndexColumn;
 import java.sql.SQLException;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.AdminPasswords;
@@ -16,12 +12,16 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.command.ddl.CreateTableData;
+import org.h2.engine.Database;
 import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
+import org.h2.index.Index;
+import org.h2.index.IndexType;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.schema.Schema;
 import org.h2.table.Column;
+import org.h2.table.IndexColumn;
 import org.h2.table.Table;
 
 /**

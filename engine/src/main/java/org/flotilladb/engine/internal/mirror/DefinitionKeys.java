@@ -75,7 +75,8 @@ final class DefinitionKeys implements StandIns.Storage {
                     return LongStream.of(0, order == null ? 0 : order.generation())
                             .mapToObj(generation ->
                                     CatalogKeys.index(mirror.databaseId(), parameter.table(), index.id(), generation))
-                            .anyMatch(prefix -> reader.scan(prefix, KeyBytes.after(prefix), false, 1).next());
+                            .anyMatch(prefix -> reader.scan(prefix, KeyBytes.after(prefix), false, 1)
+                                    .next());
                 });
     }
 }

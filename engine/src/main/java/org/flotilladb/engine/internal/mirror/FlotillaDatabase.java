@@ -1,9 +1,7 @@
 package org.flotilladb.engine.internal.mirror;
 
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -31,6 +29,8 @@ import org.h2.engine.Setting;
 import org.h2.message.DbException;
 import org.h2.security.SHA256;
 import org.h2.util.StringUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A database that is open in this process. It opens sessions, and keeps the shared mirror: the newest {@link CatalogMirror} of
@@ -89,7 +89,8 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.sessionFactory = sessionFactory;
         try {
             this.id = transactions.run(transaction -> findOrCreate(transaction, name, ifExists));
-            this.recordedSettings = RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
+            this.recordedSettings =
+                    RecordedSettings.of(transactions.read(reader -> reader.get(CatalogKeys.settings(id))));
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         }
@@ -311,7 +312,9 @@ public final class FlotillaDatabase implements SqlDatabase {
                 discarded.close();
             }
         }
-        first.catalog().problems().forEach(problem -> LOG.warn("Incomplete catalog of {}: {}", name, problem.message()));
+        first.catalog()
+                .problems()
+                .forEach(problem -> LOG.warn("Incomplete catalog of {}: {}", name, problem.message()));
         return first;
     }
 

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.mirror;
 
-import java.util.Objects;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
@@ -159,7 +159,8 @@ public final class MirrorCatalog {
     /** Throws if H2 is about to store a stand-in in the place of its definition. */
     void checkUpdate(int id, int type, String sql) {
         UnloadedDefinition each = unloaded.get(id);
-        if (each != null && !(each.definition().type() == type && each.definition().sql().equals(sql))) {
+        if (each != null
+                && !(each.definition().type() == type && each.definition().sql().equals(sql))) {
             throw each.error();
         }
     }
@@ -175,7 +176,8 @@ public final class MirrorCatalog {
             CatalogRow row = value == null ? null : new CatalogRow(value);
             Definition next = row == null ? null : new Definition(id, row.type(), row.sql());
             UnloadedDefinition standIn = unloaded.get(id);
-            if (standIn != null && (next == null || !next.sql().equals(standIn.definition().sql()))) {
+            if (standIn != null
+                    && (next == null || !next.sql().equals(standIn.definition().sql()))) {
                 unloaded.remove(id);
             }
             change.set(id, next);
@@ -196,7 +198,8 @@ public final class MirrorCatalog {
         if (wasEmpty && !isEmpty()) {
             transaction.put(
                     CatalogKeys.settings(mirror.databaseId()),
-                    RecordedSettings.of(mirror.owner().settings(), mirror.database()).toBytes());
+                    RecordedSettings.of(mirror.owner().settings(), mirror.database())
+                            .toBytes());
         }
         if (!rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
             mirror.retire();
@@ -210,7 +213,8 @@ public final class MirrorCatalog {
     /** Loads definitions into a database of H2 that has no rows and no key space. Returns those that fail. */
     private Map<Definition, String> tryToLoad(Collection<Definition> some) {
         Properties settings = new Properties();
-        settings.putAll(RecordedSettings.of(mirror.owner().settings(), mirror.database()).values());
+        settings.putAll(RecordedSettings.of(mirror.owner().settings(), mirror.database())
+                .values());
         Database trial = new Database(new ConnectionInfo("jdbc:h2:mem:", settings, "", ""), null);
         try {
             trial.getSystemSession().setQuirksMode(true);

@@ -22,7 +22,13 @@ record RecordedSettings(Map<String, String> values) {
 
     /** Other settings of H2 can run code, and any client of the database can write the record. */
     private static final Set<String> KEYS = Set.of(
-            MODE, NULL_ORDERING, TO_LOWER, TO_UPPER, ZERO_BASED_ENUMS, "CASE_INSENSITIVE_IDENTIFIERS", "DEFAULT_ESCAPE");
+            MODE,
+            NULL_ORDERING,
+            TO_LOWER,
+            TO_UPPER,
+            ZERO_BASED_ENUMS,
+            "CASE_INSENSITIVE_IDENTIFIERS",
+            "DEFAULT_ESCAPE");
 
     /** What a database of an earlier release may need, which has no record. */
     static final RecordedSettings LOWER_CASE = new RecordedSettings(Map.of(TO_LOWER, "TRUE"));

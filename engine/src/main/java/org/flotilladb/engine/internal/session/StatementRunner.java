@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.internal.admin.AdminNames;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.StatementTraits;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;

@@ -1,15 +1,14 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.HashSet;
-import org.h2.engine.DbObject;
-import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
+import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -23,6 +22,7 @@ import org.h2.command.Command;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
 import org.h2.engine.Database;
+import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.index.IndexType;

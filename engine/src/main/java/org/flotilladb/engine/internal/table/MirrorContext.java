@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +14,7 @@ import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
