@@ -53,7 +53,7 @@ class JarTest {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:names");
                 Statement sql = db.createStatement()) {
             sql.execute("CREATE ALIAS compiled FOR 'harbor.JarTest.boats'");
-            sql.execute("CREATE ALIAS source AS $$ ResultSet f() throws SQLException {"
+            sql.execute("CREATE ALIAS source AS $$ ResultSet f() throws Exception {"
                     + " return new org.h2.tools.Csv().read(new java.io.StringReader(\"NAME\\nBea\"), null); } $$");
             sql.execute("CREATE TABLE boat (id INT PRIMARY KEY, name VARCHAR(100))");
             sql.execute("CREATE ALIAS ft_init FOR 'org.h2.fulltext.FullText.init'");
