@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.codec;
 
-import org.h2.value.ValueInteger;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueInteger;

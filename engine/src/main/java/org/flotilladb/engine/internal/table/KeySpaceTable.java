@@ -1,9 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.HashSet;
-import org.h2.engine.DbObject;
-import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -11,6 +9,7 @@ import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
+import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
@@ -25,6 +24,7 @@ import org.h2.api.Trigger;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
 import org.h2.engine.Database;
+import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.index.IndexType;
