@@ -104,6 +104,25 @@ public class SchemaSafetyTest {
         run(there, "INSERT INTO U VALUES (5, 5)");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALTER TABLE T ADD W INT DEFAULT 1 UNIQUE",
+                "ALTER TABLE T ADD W INT NOT NULL",
+                "ALTER TABLE T ADD (W INT DEFAULT 9, FOREIGN KEY (W) REFERENCES U)",
+                "ALTER TABLE T ADD CHECK (V < 2)",
+                "CREATE TABLE C(ID INT PRIMARY KEY REFERENCES U) AS SELECT ID FROM T"
+            })
+    void failedStatementLeavesNothingWithoutAutocommit(String statement) throws SQLException {
+        String script = query(there, "SCRIPT");
+        here.setAutoCommit(false);
+        fails(here, statement);
+        assertEquals(0, fixture.cluster.process().locksHeld());
+        check(here, "SELECT * FROM T", "1,1;2,2");
+        here.commit();
+        assertEquals(script, query(there, "SCRIPT"));
+    }
+
     @Test
     void ddlIncludesEarlierCommits() throws SQLException {
         there.setAutoCommit(false);

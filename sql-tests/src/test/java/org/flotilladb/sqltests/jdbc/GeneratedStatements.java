@@ -114,7 +114,8 @@ public final class GeneratedStatements {
     }
 
     String next() {
-        List<Supplier<String>> kinds = new ArrayList<>(List.of(this::query, this::write, this::write, this::definition));
+        List<Supplier<String>> kinds =
+                new ArrayList<>(List.of(this::query, this::write, this::write, this::definition));
         Map<Dimension, Supplier<String>> more = Map.of(
                 Dimension.TRIGGERS, this::trigger,
                 Dimension.FUNCTIONS, this::function,

@@ -1,7 +1,5 @@
 package org.flotilladb.sqltests.jdbc;
 
-import org.flotilladb.FlotillaDataSource;
-import org.flotilladb.testkit.network.ReservedPorts;
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,7 +14,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.sqltests.jdbc.GeneratedStatements.Dimension;
+import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
@@ -81,7 +81,9 @@ class StatementComparisonTest {
             Random random = new Random(seed);
             GeneratedStatements generator = new GeneratedStatements(
                     random.nextLong()
-                            + dimensions.stream().mapToInt(each -> each.name().hashCode()).sum(),
+                            + dimensions.stream()
+                                    .mapToInt(each -> each.name().hashCode())
+                                    .sum(),
                     dimensions);
             List<Step> steps = new ArrayList<>();
             generator.schema().forEach(sql -> steps.add(new Step(2, sql, GeneratedStatements.vary(sql, random))));
@@ -90,7 +92,9 @@ class StatementComparisonTest {
             for (int i = 0; i < STATEMENTS; i++) {
                 boolean locks = dimensions.contains(Dimension.LOCKS);
                 boolean ends = i % 8 == 7;
-                String sql = locks ? generator.nextLocking() : ends ? random.nextBoolean() ? "COMMIT" : "ROLLBACK" : generator.next();
+                String sql = locks
+                        ? generator.nextLocking()
+                        : ends ? random.nextBoolean() ? "COMMIT" : "ROLLBACK" : generator.next();
                 steps.add(new Step(session, sql, GeneratedStatements.vary(sql, random)));
                 if (locks || (ends && !dimensions.contains(Dimension.REOPENING))) {
                     session = random.nextInt(3);
@@ -122,7 +126,8 @@ class StatementComparisonTest {
         }
         StringBuilder text = new StringBuilder(difference.kind + ": " + difference.details + ", after the schema and");
         for (Step step : steps.subList(Math.min(fixed, steps.size() - 1), steps.size())) {
-            text.append("\n  session " + step.session + ": " + (dimensions.contains(Dimension.TEXT) ? step.varied : step.sql));
+            text.append("\n  session " + step.session + ": "
+                    + (dimensions.contains(Dimension.TEXT) ? step.varied : step.sql));
         }
         return text.toString();
     }
@@ -152,7 +157,9 @@ class StatementComparisonTest {
                         each.outcome(steps.get(i - 1).session, "COMMIT");
                     }
                 }
-                String expected = h2.outcome(step.session, step.sql);
+                String expected = step.sql.contains("FINAL TABLE")
+                        ? h2.atomicOutcome(step.session, step.sql)
+                        : h2.outcome(step.session, step.sql);
                 assertTrue(i >= fixed || !expected.startsWith("error"), step.sql + ": " + expected);
                 String repair = GeneratedStatements.repairOfH2(step.sql, expected);
                 if (repair != null) {
@@ -223,10 +230,28 @@ class StatementComparisonTest {
                     connections[session] = DriverManager.getConnection(url);
                     connections[session].setAutoCommit(session == 2);
                 }
-                return rows(connections[session], sql).stream().sorted().toList().toString();
+                return rows(connections[session], sql).stream()
+                        .sorted()
+                        .toList()
+                        .toString();
             } catch (SQLException e) {
                 return "error " + e.getSQLState();
             }
+        }
+
+        /** H2 keeps the writes of a query that fails. Flotilla must undo them. */
+        String atomicOutcome(int session, String query) {
+            outcome(session, "SET AUTOCOMMIT FALSE");
+            outcome(session, "SAVEPOINT query");
+            String outcome = outcome(session, query);
+            if (outcome.startsWith("error")) {
+                outcome(session, "ROLLBACK TO SAVEPOINT query");
+            }
+            if (session == 2) {
+                outcome(session, "COMMIT");
+                outcome(session, "SET AUTOCOMMIT TRUE");
+            }
+            return outcome;
         }
 
         /** Returns whether a query can read the newest versions. Background work may prevent this for a moment. */
