@@ -1,7 +1,5 @@
 package org.flotilladb.sqltests.cluster;
 
-import org.flotilladb.testkit.history.HistoryStep;
-import java.util.stream.Collectors;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.server.cli.bench.ConnectionSource;
 import org.flotilladb.server.cli.history.HistoryReport;
@@ -28,6 +27,7 @@ import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.testkit.history.AnomalyKind;
 import org.flotilladb.testkit.history.ClientHistory;
 import org.flotilladb.testkit.history.ConsistencyLevel;
+import org.flotilladb.testkit.history.HistoryStep;
 import org.flotilladb.testkit.history.HistorySummary;
 import org.flotilladb.testkit.history.HistoryVerdict;
 import org.flotilladb.testkit.history.WorkloadKind;
@@ -156,14 +156,18 @@ class ClusterHistoryTest {
                     if (name.equals("pid")) {
                         pid = rows.getString("STATUS_VALUE");
                     } else if (name.startsWith("reads_") || name.startsWith("remote_queries_")) {
-                        byNameAndPid.computeIfAbsent(name, any -> new TreeMap<>()).put(pid, rows.getLong("STATUS_VALUE"));
+                        byNameAndPid
+                                .computeIfAbsent(name, any -> new TreeMap<>())
+                                .put(pid, rows.getLong("STATUS_VALUE"));
                     }
                 }
             }
         }
 
         long sum(String name) {
-            return byNameAndPid.get(name).values().stream().mapToLong(Long::longValue).sum();
+            return byNameAndPid.get(name).values().stream()
+                    .mapToLong(Long::longValue)
+                    .sum();
         }
 
         @Override
