@@ -98,6 +98,9 @@ class NewestReadsTest {
                     return hasLease;
                 }
                 case "beginStatement" -> newest[0] = false;
+                case "whyNotNewest" -> {
+                    return RemoteReadReason.NO_LEASE;
+                }
                 case "describeReads" -> {
                     return newest[0] ? "newest" : "timestamp";
                 }
@@ -190,9 +193,23 @@ class NewestReadsTest {
         SqlSession open = databases.get(1).connect("SA", new char[0], map());
         open.setAutoCommit(false);
         check(open, "SELECT SUM(V) FROM T", "30");
-        assertEquals("23505", fails(session, "ALTER TABLE T ADD W INT DEFAULT 1 UNIQUE").getSQLState());
+        assertEquals(
+                "23505",
+                fails(session, "ALTER TABLE T ADD W INT DEFAULT 1 UNIQUE").getSQLState());
         check(session, "SELECT * FROM T WHERE ID = 1", "1,10");
         check(open, "SELECT * FROM T WHERE ID = 1", "1,10");
+    }
+
+    @Test
+    void queryIsLocalAsSoonAsLeaseArrives() throws SQLException {
+        hasLease = false;
+        for (int i = 0; i < 20; i++) {
+            check(session, "SELECT V FROM T WHERE ID = 1", "10");
+        }
+        hasLease = true;
+        asked.clear();
+        check(session, "SELECT V FROM T WHERE ID = 1", "10");
+        assertEquals(List.of("newest"), asked);
     }
 
     private void createObjects() throws SQLException {

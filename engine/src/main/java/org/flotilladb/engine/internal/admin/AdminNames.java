@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.admin;
 
-import org.flotilladb.engine.internal.h2.FunctionPath;
 import java.sql.Connection;
 import java.sql.SQLException;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;

@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.catalog;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Collection;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;

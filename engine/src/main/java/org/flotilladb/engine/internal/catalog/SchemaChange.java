@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.catalog;
 
-import java.util.Set;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import org.flotilladb.engine.internal.codec.CatalogKeys;

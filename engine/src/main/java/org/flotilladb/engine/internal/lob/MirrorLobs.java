@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.lob;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
-import org.h2.engine.Database;
 import org.h2.message.DbException;
 import org.h2.store.LobStorageInterface;
 import org.h2.value.ValueBlob;

@@ -1,8 +1,5 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.engine.internal.h2.H2Fields;
-import org.flotilladb.engine.internal.h2.InvalidViews;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Properties;
@@ -11,6 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.CommandListener;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
@@ -72,7 +70,8 @@ public final class CatalogMirror extends MirrorContext {
             mirror.setDatabase(mirror.keeperSession.getDatabase());
             InvalidViews.nameColumns(mirror.database());
             // H2 has no setting for the storage.
-            H2Fields.LOB_STORAGE.set(mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
+            H2Fields.LOB_STORAGE.set(
+                    mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
             mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());
             mirror.textIndexes().verify(mirror.keeperSession);

@@ -99,10 +99,14 @@ final class NewestReadExecutor {
                 && reason != RemoteReadReason.LAZY_RESULT;
     }
 
-    /** A session that accepts older rows reads them as soon as the lease has expired. */
+    /**
+     * Only attempts keep leases alive, so a missing lease starts no pause. A session that accepts older rows reads them as soon as the lease
+     * has expired.
+     */
     private static boolean pauses(RemoteReadReason reason, SessionState state) {
         return reason == RemoteReadReason.LAZY_RESULT
                 || (mayPass(reason)
+                        && reason != RemoteReadReason.NO_LEASE
                         && (state.newest().hasRead() || !state.staleness().isAllowed()));
     }
 

@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import org.flotilladb.engine.SqlSession.SqlWork;
-import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.ReadExplanations;

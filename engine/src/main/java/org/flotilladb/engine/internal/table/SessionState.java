@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 
 /** The transaction of one session of H2, with what the tables keep for its statements. Used by the thread of the session. */

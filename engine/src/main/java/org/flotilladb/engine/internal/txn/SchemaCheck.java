@@ -62,7 +62,9 @@ public final class SchemaCheck {
 
     /** Throws if the statement cannot read a table. */
     void checkRead(StoredTable table, boolean readsSnapshot) {
-        if (changed == null || (!changed.isEmpty() && changed.contains(table.physicalId())) || catalogVersion.isSpoiled(table.physicalId())) {
+        if (changed == null
+                || (!changed.isEmpty() && changed.contains(table.physicalId()))
+                || catalogVersion.isSpoiled(table.physicalId())) {
             throw stale(table);
         }
         if (readsSnapshot && versionAtBegin != catalogVersion.number()) {
