@@ -53,6 +53,7 @@ class ArchitectureTest {
                                 "com.google.protobuf..",
                                 "org.rocksdb..",
                                 "org.slf4j..",
+                                "org.jspecify..",
                                 "java..")
                         .because("the other modules depend on region"),
                 SlicesRuleDefinition.slices().matching(ROOT + ".(**)").should().beFreeOfCycles(),
