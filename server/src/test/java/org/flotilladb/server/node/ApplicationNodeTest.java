@@ -225,12 +225,22 @@ class ApplicationNodeTest {
             }
         }));
         writer.start();
-        while (connection.isValid(60)) {
+        // A validation can fail before the node has stopped.
+        while (connection.isValid(60) || answers(connection)) {
             LockSupport.parkNanos(10_000_000);
         }
         // An open connection would keep the database open after the test.
         writing.abort(Runnable::run);
         writer.join();
+    }
+
+    private static boolean answers(Connection connection) {
+        try {
+            value(connection, "SELECT 1 FROM t WHERE id = 0");
+            return true;
+        } catch (SQLException e) {
+            return false;
+        }
     }
 
     @Test
