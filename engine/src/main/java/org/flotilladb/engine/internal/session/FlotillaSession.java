@@ -124,8 +124,7 @@ public final class FlotillaSession implements SqlSession {
             }
             return result;
         } catch (SQLException e) {
-            StatementDescription statement =
-                    loop.description() != null ? loop.description() : StatementAnalyzer.unparsed(h2Session(), sql);
+            StatementDescription statement = loop.description() != null ? loop.description() : refused(sql);
             audit(sql, statement, String.valueOf(e.getSQLState()));
             if (isScript) {
                 // The statement that has failed has added its advice.
@@ -140,6 +139,13 @@ public final class FlotillaSession implements SqlSession {
                 ReadExplanations.end();
             }
         }
+    }
+
+    /** The audit log also reports DDL that the guard has refused. */
+    private StatementDescription refused(String sql) {
+        return sql == null || closed || isClosedByH2() || !database.keySpace().isProtected()
+                ? StatementDescription.NONE
+                : StatementAnalyzer.unparsed(h2Session(), sql);
     }
 
     private StatementDescription describe(String sql, StatementLoop<?> loop) throws SQLException {

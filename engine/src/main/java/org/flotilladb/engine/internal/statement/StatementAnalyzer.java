@@ -89,8 +89,8 @@ public final class StatementAnalyzer {
     }
 
     /** Describes a text that H2 must not parse. */
-    public static StatementDescription unparsed(SessionLocal session, @Nullable String sql) {
-        return sql == null ? StatementDescription.NONE : new StatementAnalyzer(session, sql).invalid();
+    public static StatementDescription unparsed(SessionLocal session, String sql) {
+        return new StatementAnalyzer(session, sql).invalid();
     }
 
     private StatementDescription invalid() {
