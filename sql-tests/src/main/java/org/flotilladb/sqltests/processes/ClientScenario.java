@@ -24,7 +24,12 @@ public enum ClientScenario {
         @Override
         void live(Connection first, Connection second, ScenarioRows rows) throws SQLException {
             first.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-            read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(0));
+            // A query may need a timestamp instead, for example while other clients split Regions or change the
+            // catalog.
+            for (int i = 0; i < 20; i++) {
+                read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(0));
+                first.commit();
+            }
             rows.write(first);
         }
     },
