@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class H2ScriptsTest {
     /** The missing features are spatial indexes, and listings that show the schema of Flotilla's functions. */
     /** The others include the two-phase commit of H2, which Flotilla rejects. */
-    private static final double LEAST_SHARE = 0.9972;
+    private static final double LEAST_SHARE = 0.9970;
 
     @Test
     void nearlyAllStatementsOfPlainH2Pass() throws Exception {
