@@ -89,11 +89,6 @@
                     <exclude>org.h2.tools.TriggerAdapter</exclude>
                   </excludes>
                 </relocation>
-                <relocation>
-                  <!-- What an application's table functions return: subclasses of the relocated classes get the original names. -->
-                  <pattern>org.flotilladb.engine.internal.onejar.Simple</pattern>
-                  <shadedPattern>org.h2.tools.Simple</shadedPattern>
-                </relocation>
                 <relocation><pattern>io.netty</pattern><shadedPattern>org.flotilladb.shaded.netty</shadedPattern></relocation>
                 <relocation><pattern>com.google.protobuf</pattern><shadedPattern>org.flotilladb.shaded.protobuf</shadedPattern></relocation>
               </relocations>

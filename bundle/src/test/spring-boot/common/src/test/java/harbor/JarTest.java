@@ -9,10 +9,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.sql.Types;
 import org.flywaydb.core.Flyway;
 import org.h2.api.Trigger;
-import org.h2.tools.SimpleResultSet;
 import org.junit.jupiter.api.Test;
 
 /** Features that must work although the jar relocates the packages of H2. */
@@ -40,26 +38,20 @@ class JarTest {
         }
     }
 
-    /** A table function written for H2. */
-    public static ResultSet boats() {
-        SimpleResultSet rows = new SimpleResultSet();
-        rows.addColumn("NAME", Types.VARCHAR, 100, 0);
-        rows.addRow("Ada");
-        return rows;
-    }
-
     @Test
     void classesOfH2HaveTheirNamesInFunctionsAndInSql() throws SQLException {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:names");
                 Statement sql = db.createStatement()) {
-            sql.execute("CREATE ALIAS compiled FOR 'harbor.JarTest.boats'");
+            sql.execute("CREATE ALIAS simple AS $$ import java.sql.ResultSet; import org.h2.tools.SimpleResultSet; @CODE ResultSet f() {"
+                    + " SimpleResultSet r = new SimpleResultSet(); r.addColumn(\"NAME\", 12, 100, 0);"
+                    + " r.addRow(\"Ada\"); return r; } $$");
             sql.execute("CREATE ALIAS source AS $$ ResultSet f() throws Exception {"
                     + " return new org.h2.tools.Csv().read(new java.io.StringReader(\"NAME\\nBea\"), null); } $$");
             sql.execute("CREATE TABLE boat (id INT PRIMARY KEY, name VARCHAR(100))");
             sql.execute("CREATE ALIAS ft_init FOR 'org.h2.fulltext.FullText.init'");
             sql.execute("CALL ft_init()");
             sql.execute("CALL ft_create_index('PUBLIC', 'BOAT', NULL)");
-            sql.execute("INSERT INTO boat SELECT 1, c.name || ' ' || s.name FROM compiled() c, source() s");
+            sql.execute("INSERT INTO boat SELECT 1, c.name || ' ' || s.name FROM simple() c, source() s");
             try (ResultSet rows = sql.executeQuery("SELECT * FROM ft_search('Ada Bea', 0, 0)")) {
                 assertTrue(rows.next());
             }
