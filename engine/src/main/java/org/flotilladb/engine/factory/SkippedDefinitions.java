@@ -1,6 +1,5 @@
 package org.flotilladb.engine.factory;
 
-import java.lang.reflect.Field;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -8,7 +7,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.h2.engine.Database;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.DbObject;
 import org.h2.engine.MetaRecord;
 import org.h2.engine.SessionLocal;
@@ -41,7 +40,8 @@ public final class SkippedDefinitions {
             kinds.forEach(objects -> objects.forEach(object -> loaded.add(object.getId())));
         }
         List<String> skipped = new ArrayList<>();
-        Cursor rows = catalog(session.getDatabase()).getScanIndex(session).find(session, null, null, false);
+        Table catalog = (Table) H2Fields.CATALOG_TABLE.get(session.getDatabase());
+        Cursor rows = catalog.getScanIndex(session).find(session, null, null, false);
         while (rows.next()) {
             MetaRecord record = new MetaRecord(rows.get());
             if (TYPES.contains(record.getObjectType()) && !loaded.contains(record.getId())) {
@@ -49,15 +49,5 @@ public final class SkippedDefinitions {
             }
         }
         return skipped;
-    }
-
-    private static Table catalog(Database database) {
-        try {
-            Field meta = Database.class.getDeclaredField("meta");
-            meta.setAccessible(true);
-            return (Table) meta.get(database);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of H2 has no field Database.meta", e);
-        }
     }
 }

@@ -42,11 +42,13 @@ class JarTest {
     void classesOfH2HaveTheirNamesInFunctionsAndInSql() throws SQLException {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:names");
                 Statement sql = db.createStatement()) {
-            sql.execute("CREATE ALIAS simple AS $$ import java.sql.ResultSet; import org.h2.tools.SimpleResultSet; @CODE ResultSet f() {"
+            sql.execute("CREATE ALIAS simple AS $$ import java.sql.ResultSet; import org.h2.tools.*; @CODE ResultSet f() {"
                     + " SimpleResultSet r = new SimpleResultSet(); r.addColumn(\"NAME\", 12, 100, 0);"
                     + " r.addRow(\"Ada\"); return r; } $$");
             sql.execute("CREATE ALIAS source AS $$ ResultSet f() throws Exception {"
                     + " return new org.h2.tools.Csv().read(new java.io.StringReader(\"NAME\\nBea\"), null); } $$");
+            sql.execute("CREATE ALIAS imported AS $$ import org.h2.api.*; import org.h2.tools.SimpleResultSet; @CODE int f() {"
+                    + " new SimpleResultSet(); return Trigger.INSERT + ErrorCode.NO_DATA_AVAILABLE; } $$");
             sql.execute("CREATE TABLE boat (id INT PRIMARY KEY, name VARCHAR(100))");
             sql.execute("CREATE ALIAS ft_init FOR 'org.h2.fulltext.FullText.init'");
             sql.execute("CALL ft_init()");

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.lang.reflect.Field;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,13 +42,7 @@ public final class H2ClassNames {
 
     /** Called before a database loads its first alias or trigger. */
     public static void install(Database database) {
-        try {
-            Field compiler = Database.class.getDeclaredField("compiler");
-            compiler.setAccessible(true);
-            compiler.set(database, new TranslatingCompiler());
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of H2 has no field Database.compiler", e);
-        }
+        H2Fields.SOURCE_COMPILER.set(database, new TranslatingCompiler());
     }
 
     private static final class TranslatingCompiler extends SourceCompiler {
@@ -64,10 +57,12 @@ public final class H2ClassNames {
         if (!name.group().endsWith("*")) {
             return ownName(name.group());
         }
-        // The one jar has the classes that applications use in these two packages under their original names.
-        boolean stays = OWN.equals(RELOCATED)
+        // The one jar keeps the names of the classes that applications implement, so their packages exist under both
+        // names.
+        String original = ORIGINAL + name.group(1);
+        boolean hasBoth = OWN.equals(RELOCATED)
                 && (name.group(1).equals("api.*") || name.group(1).equals("tools.*"));
-        return stays ? name.group() : OWN + name.group(1);
+        return OWN + name.group(1) + (hasBoth ? "; import " + original : "");
     }
 
     private static String ownName(String name) {

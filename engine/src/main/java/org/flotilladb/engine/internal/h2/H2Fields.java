@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -21,6 +23,9 @@ public enum H2Fields {
     CURRENT_SEQUENCE_VALUES("currentValueFor"),
     STATEMENT_DATA_ID("statementModificationDataId"),
     LOB_STORAGE("lobStorage"),
+    SOURCE_COMPILER("compiler"),
+    CATALOG_TABLE("meta"),
+    VIEW_COLUMNS("columnTemplates"),
     COMMAND("command"),
     LATER_COMMANDS("commands"),
     UNPARSED_REST("remaining"),
@@ -38,6 +43,7 @@ public enum H2Fields {
     INSERT_UPDATES("duplicateKeyAssignmentMap"),
     WRITE_CONDITION("condition"),
     WRITE_LIMIT("fetchExpr"),
+    TOP_FILTERS("topFilters"),
     SORTED_BY_INDEX("indexSortedColumns"),
     SCRIPT_CHARSET("charset"),
     SCRIPT_READER("reader"),
@@ -97,6 +103,15 @@ public enum H2Fields {
 
     public Object get(Object owner) {
         return read(fields.get(owner.getClass()), owner);
+    }
+
+    /** For a constant on the path of each statement, where reflection would cost a tenth of a read by key. */
+    VarHandle handle(Class<?> owner) {
+        try {
+            return MethodHandles.privateLookupIn(owner, MethodHandles.lookup()).unreflectVarHandle(fields.get(owner));
+        } catch (IllegalAccessException e) {
+            throw otherVersion(e);
+        }
     }
 
     Object getStatic(Class<?> owner) {

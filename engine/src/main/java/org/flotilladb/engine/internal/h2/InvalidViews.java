@@ -1,11 +1,9 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
 import org.h2.engine.Database;
+import org.h2.message.DbException;
 import org.h2.table.Column;
 import org.h2.table.Table;
 import org.h2.table.TableView;
@@ -29,20 +27,14 @@ public final class InvalidViews {
      */
     public static void nameColumns(Database database) {
         for (TableView view : of(database)) {
-            try {
-                Field templates = TableView.class.getDeclaredField("columnTemplates");
-                Method setColumns = Table.class.getDeclaredMethod("setColumns", Column[].class);
-                templates.setAccessible(true);
-                setColumns.setAccessible(true);
-                if (templates.get(view) instanceof Column[] named) {
-                    setColumns.invoke(view, (Object) Arrays.stream(named)
+            if (H2Fields.VIEW_COLUMNS.get(view) instanceof Column[] named) {
+                try {
+                    H2Fields.call(H2Fields.method(Table.class, "setColumns"), view, (Object) Arrays.stream(named)
                             .map(column -> new Column(column.getName(), TypeInfo.TYPE_NULL))
                             .toArray(Column[]::new));
+                } catch (DbException e) {
+                    // Two names are equal under the settings of this process. The view stays without columns.
                 }
-            } catch (InvocationTargetException e) {
-                // Two names are equal under the settings of this process. The view stays without columns.
-            } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("this version of H2 keeps the columns of views in another way", e);
             }
         }
     }
