@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -62,6 +63,8 @@ public final class CommandTree {
         }
     };
 
+    private static final VarHandle PREPARED = H2Fields.PREPARED.handle(CommandContainer.class);
+
     private CommandTree() {}
 
     private static boolean holdsParts(Type type) {
@@ -82,7 +85,7 @@ public final class CommandTree {
     /** Returns the first statement of a command. */
     public static Prepared first(Command command) {
         Object container = command instanceof CommandContainer ? command : H2Fields.COMMAND.get(command);
-        return (Prepared) H2Fields.PREPARED.get(container);
+        return (Prepared) PREPARED.get((CommandContainer) container);
     }
 
     /** Returns the statements of a command that H2 has parsed. */

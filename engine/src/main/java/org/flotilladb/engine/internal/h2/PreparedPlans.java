@@ -1,8 +1,10 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.VarHandle;
 import java.sql.Statement;
 import java.util.List;
 import org.h2.command.CommandContainer;
+import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.expression.Parameter;
 import org.h2.jdbc.JdbcPreparedStatement;
@@ -16,15 +18,20 @@ public final class PreparedPlans {
     /** Makes a plan look newer than the catalog. Statistics can change until H2 checks the plan itself. */
     private static final long KEPT = 1L << 62;
 
+    private static final VarHandle COMMAND = H2Fields.COMMAND.handle(JdbcPreparedStatement.class);
+    private static final VarHandle PLANNED_AT = H2Fields.PLANNED_AT.handle(Prepared.class);
+    private static final VarHandle PLANS_ALWAYS = H2Fields.PLANS_ALWAYS.handle(Prepared.class);
+
     private PreparedPlans() {}
 
     /** Called directly before each execution. */
     public static void refresh(Statement h2) {
-        if (!(h2 instanceof JdbcPreparedStatement) || !(H2Fields.COMMAND.get(h2) instanceof CommandContainer command)) {
+        if (!(h2 instanceof JdbcPreparedStatement prepared)
+                || !((CommandInterface) COMMAND.get(prepared) instanceof CommandContainer command)) {
             return;
         }
         Prepared plan = CommandTree.first(command);
-        if (command.getParameters().isEmpty() || H2Fields.PLANS_ALWAYS.isSet(plan)) {
+        if (command.getParameters().isEmpty() || (boolean) PLANS_ALWAYS.get(plan)) {
             return;
         }
         release(plan);
@@ -32,7 +39,7 @@ public final class PreparedPlans {
             planWithoutValues(command, plan.getParameters());
             plan = CommandTree.first(command);
         }
-        H2Fields.PLANNED_AT.increase(plan, KEPT);
+        PLANNED_AT.set(plan, (long) PLANNED_AT.get(plan) + KEPT);
     }
 
     private static void planWithoutValues(CommandContainer command, List<Parameter> parameters) {
@@ -54,9 +61,9 @@ public final class PreparedPlans {
 
     /** Called when an execution has begun. H2's cache may later hand the command to a trigger, which does not refresh it. */
     static void release(Prepared plan) {
-        long plannedAt = (Long) H2Fields.PLANNED_AT.get(plan);
+        long plannedAt = (long) PLANNED_AT.get(plan);
         if (plannedAt >= KEPT) {
-            H2Fields.PLANNED_AT.set(plan, plannedAt - KEPT);
+            PLANNED_AT.set(plan, plannedAt - KEPT);
         }
     }
 }

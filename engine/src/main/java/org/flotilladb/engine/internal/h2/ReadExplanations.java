@@ -11,10 +11,9 @@ import org.h2.table.Table;
  * the indexes for the text of the plan on the thread that has run the statement, and passes no session.
  */
 public final class ReadExplanations {
-    private static final ThreadLocal<Map<Table, String>> EXPLAINED = new ThreadLocal<>();
-    private static final ThreadLocal<Map<Table, String>> PUSHED_DOWN = new ThreadLocal<>();
+    private record Notes(Map<Table, String> reads, Map<Table, String> pushdowns, String refusal) {}
 
-    private static final ThreadLocal<String> REFUSAL = new ThreadLocal<>();
+    private static final ThreadLocal<Notes> NOTES = new ThreadLocal<>();
 
     private ReadExplanations() {}
 
@@ -24,43 +23,43 @@ public final class ReadExplanations {
      * @param refusal why a query does not read the newest versions, or null
      */
     public static void begin(RemoteReadReason refusal) {
-        EXPLAINED.set(new IdentityHashMap<>());
-        PUSHED_DOWN.set(new IdentityHashMap<>());
-        REFUSAL.set(refusal == null ? "" : "; not local, because " + refusal.text());
+        NOTES.set(new Notes(
+                new IdentityHashMap<>(),
+                new IdentityHashMap<>(),
+                refusal == null ? "" : "; not local, because " + refusal.text()));
     }
 
     public static void end() {
-        EXPLAINED.remove();
-        PUSHED_DOWN.remove();
-        REFUSAL.remove();
+        NOTES.remove();
     }
 
     /** Called when the statement reads a table. */
     public static void note(Table table, byte[] prefix, KeyTransaction transaction) {
-        Map<Table, String> reads = EXPLAINED.get();
-        if (reads != null) {
+        Notes notes = NOTES.get();
+        if (notes != null) {
             String read = transaction.describeReads(prefix);
             if (read != null) {
-                reads.put(table, read + REFUSAL.get());
+                notes.reads.put(table, read + notes.refusal);
             }
         }
     }
 
     /** Called when a scan of a table runs a program. */
     public static void notePushdown(Table table, String how) {
-        Map<Table, String> notes = PUSHED_DOWN.get();
+        Notes notes = NOTES.get();
         if (notes != null) {
-            notes.put(table, how);
+            notes.pushdowns.put(table, how);
         }
     }
 
     /** Adds to the plan of an index how its table was read, if that is known. */
     public static String explain(Table table, String plan) {
-        return plan + noteOf(table, EXPLAINED.get()) + noteOf(table, PUSHED_DOWN.get());
+        Notes notes = NOTES.get();
+        return notes == null ? plan : plan + noteOf(table, notes.reads) + noteOf(table, notes.pushdowns);
     }
 
     private static String noteOf(Table table, Map<Table, String> notes) {
-        String note = notes == null ? null : notes.get(table);
+        String note = notes.get(table);
         return note == null ? "" : " (" + note + ")";
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.VarHandle;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,8 @@ import org.h2.table.Table;
 public final class RunningCommand {
     /** The modification number that makes H2 run a subquery again. */
     private static final long NEVER = Long.MAX_VALUE;
+
+    private static final VarHandle STATEMENT_DATA_ID = H2Fields.STATEMENT_DATA_ID.handle(SessionLocal.class);
 
     private static final ThreadLocal<RunningCommand> INNERMOST = new ThreadLocal<>();
 
@@ -84,7 +87,7 @@ public final class RunningCommand {
         RunningCommand running =
                 new RunningCommand(INNERMOST.get(), session, CommandTree.executed(statement), command, sql);
         running.dataId = session.getDatabase().getNextModificationDataId();
-        H2Fields.STATEMENT_DATA_ID.set(session, running.dataId);
+        STATEMENT_DATA_ID.set(session, running.dataId);
         INNERMOST.set(running);
         return running;
     }

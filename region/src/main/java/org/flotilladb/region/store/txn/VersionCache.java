@@ -1,5 +1,8 @@
 package org.flotilladb.region.store.txn;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -19,6 +22,9 @@ public final class VersionCache {
     private static final int MAX_VERSION_BYTES = 256;
     /** Each query reads the version of the catalog, which is larger. */
     private static final int MAX_LARGE_VERSIONS = 64;
+
+    private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     /**
      * A key and its newest version, or the fact that it has none. Immutable. Readers compare entries by identity, so
@@ -63,12 +69,18 @@ public final class VersionCache {
     }
 
     private int slot(byte[] stored, int prefixLength) {
-        // FNV-1a (Fowler, Noll, Vo) distributes adjacent keys over the table.
-        int hash = 0x811c9dc5;
-        for (int i = 0; i < prefixLength; i++) {
-            hash = (hash ^ stored[i]) * 0x01000193;
+        // Multiplicative hashing (Knuth) of eight bytes at a time distributes adjacent keys over the table.
+        long hash = prefixLength;
+        int at = 0;
+        for (; at + Long.BYTES <= prefixLength; at += Long.BYTES) {
+            hash = (hash ^ hash >>> 32 ^ (long) LONGS.get(stored, at)) * GOLDEN_RATIO;
         }
-        return (hash ^ hash >>> 16) & (slots.length() - 1);
+        long rest = 0;
+        for (; at < prefixLength; at++) {
+            rest = rest << 8 | Byte.toUnsignedLong(stored[at]);
+        }
+        hash = (hash ^ hash >>> 32 ^ rest) * GOLDEN_RATIO;
+        return (int) ((hash >>> 32) * slots.length() >>> 32);
     }
 
     /**
