@@ -2,9 +2,12 @@ package org.flotilladb.driver.csv;
 
 import static org.flotilladb.engine.SqlText.contains;
 
+import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.store.fs.FilePath;
 
 /**
@@ -29,10 +32,31 @@ public final class CsvCalls {
 
     /** Returns the statement for H2. */
     public static String forH2(String sql) {
-        // The text of a view is stored and read by other processes, so it is not changed.
-        return sql == null || !contains(sql, "CSVREAD") || contains(sql, "VIEW")
-                ? sql
-                : CALL.matcher(sql).replaceAll(call -> Matcher.quoteReplacement(opened(call)));
+        if (sql == null || !contains(sql, "CSVREAD")) {
+            return sql;
+        }
+        StringBuilder text = new StringBuilder();
+        int copied = 0;
+        Matcher call = CALL.matcher(sql);
+        for (List<Token> statement : SqlTokens.statements(sql)) {
+            // The text of a view is stored and read by other processes, so it is not changed.
+            if (definesView(statement)) {
+                continue;
+            }
+            for (Token token : statement) {
+                if (token.is("CSVREAD")
+                        && call.region(token.start(), sql.length()).lookingAt()) {
+                    text.append(sql, copied, call.start()).append(opened(call));
+                    copied = call.end();
+                }
+            }
+        }
+        return copied == 0 ? sql : text.append(sql, copied, sql.length()).toString();
+    }
+
+    private static boolean definesView(List<Token> statement) {
+        return statement.get(0).is("CREATE")
+                && statement.stream().takeWhile(token -> !token.is("TABLE")).anyMatch(token -> token.is("VIEW"));
     }
 
     private static String opened(MatchResult call) {

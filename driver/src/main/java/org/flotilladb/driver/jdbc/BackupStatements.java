@@ -1,15 +1,13 @@
 package org.flotilladb.driver.jdbc;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.List;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlText;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
 
 /** Translates {@code BACKUP TO} into a call of {@code FLOTILLA_BACKUP}. H2 would save its catalog mirror, which has no rows. Stateless. */
 final class BackupStatements {
-    private static final Pattern BACKUP =
-            Pattern.compile("(?:^|;) *+(BACKUP ++TO)\\b([^;]*[^; ])", Pattern.CASE_INSENSITIVE);
-
     /** Like {@code BACKUP} and unlike {@code CALL}, an assignment has no result set. */
     private static final String CALL = "SET @FLOTILLA_BACKUP = FLOTILLA.FLOTILLA_BACKUP(";
 
@@ -22,11 +20,24 @@ final class BackupStatements {
         }
         StringBuilder text = new StringBuilder();
         int copied = 0;
-        for (Matcher found = BACKUP.matcher(SqlScanner.code(sql)); found.find(); copied = found.end()) {
-            text.append(sql, copied, found.start(1))
-                    .append(CALL)
-                    .append(sql, found.start(2), found.end())
-                    .append(')');
+        String code = SqlScanner.code(sql);
+        for (List<Token> statement : SqlTokens.statements(sql)) {
+            if (SqlTokens.begins(statement, "BACKUP", "TO")) {
+                int target = statement.get(1).start() + "TO".length();
+                int semicolon = code.indexOf(';', target);
+                // The bracket must not follow a comment at the end of the line.
+                int end = target
+                        + code.substring(target, semicolon < 0 ? code.length() : semicolon)
+                                .stripTrailing()
+                                .length();
+                if (end > target) {
+                    text.append(sql, copied, statement.get(0).start())
+                            .append(CALL)
+                            .append(sql, target, end)
+                            .append(')');
+                    copied = end;
+                }
+            }
         }
         return copied == 0 ? sql : text.append(sql, copied, sql.length()).toString();
     }

@@ -3,11 +3,10 @@ package org.flotilladb.driver.jdbc;
 import static org.flotilladb.engine.SqlText.contains;
 
 import java.sql.SQLException;
-import java.util.Locale;
+import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
 
 /**
  * Rejects statements of H2 that would change only the catalog mirror of this process: they would close it or lock it
@@ -28,17 +27,20 @@ final class UnsupportedStatements {
             "SET CLUSTER",
             "start the nodes of a cluster with ./flotilla server");
 
-    private static final Pattern FIRST_WORDS = Pattern.compile(
-            "(?:^|;) *(SHUTDOWN|SET +(?:EXCLUSIVE|AUTHENTICATOR|CLUSTER))\\b", Pattern.CASE_INSENSITIVE);
-
-    private static final Pattern SHUTDOWN =
-            Pattern.compile("\\s*+SHUTDOWN(\\s+(IMMEDIATELY|COMPACT|DEFRAG))?[\\s;]*", Pattern.CASE_INSENSITIVE);
+    private static final List<String> SHUTDOWN_OPTIONS = List.of("IMMEDIATELY", "COMPACT", "DEFRAG");
 
     private UnsupportedStatements() {}
 
     /** Whether the text is one SHUTDOWN. The only connection of a database in memory may run it. */
     static boolean isShutdown(String sql) {
-        return sql != null && SHUTDOWN.matcher(sql).matches();
+        if (sql == null || !contains(sql, "SHUTDOWN")) {
+            return false;
+        }
+        List<List<Token>> statements = SqlTokens.statements(sql);
+        return statements.size() == 1
+                && SqlTokens.begins(statements.get(0), "SHUTDOWN")
+                && statements.get(0).size() <= 2
+                && statements.get(0).stream().skip(1).allMatch(word -> SHUTDOWN_OPTIONS.contains(word.text()));
     }
 
     /** Throws if the text contains a rejected statement. Checks the first words of each statement. */
@@ -50,11 +52,15 @@ final class UnsupportedStatements {
                         || contains(sql, "CLUSTER"))) {
             return;
         }
-        Matcher found = FIRST_WORDS.matcher(SqlScanner.code(sql));
-        if (found.find()) {
-            String words = found.group(1).toUpperCase(Locale.ROOT).replaceAll(" +", " ");
-            throw new SQLException(
-                    words + " does not exist here: " + REJECTED.get(words) + ".", "HYC00", FEATURE_NOT_SUPPORTED);
+        for (List<Token> statement : SqlTokens.statements(sql)) {
+            for (Map.Entry<String, String> rejected : REJECTED.entrySet()) {
+                if (SqlTokens.begins(statement, rejected.getKey().split(" "))) {
+                    throw new SQLException(
+                            rejected.getKey() + " does not exist here: " + rejected.getValue() + ".",
+                            "HYC00",
+                            FEATURE_NOT_SUPPORTED);
+                }
+            }
         }
     }
 }

@@ -53,6 +53,13 @@ class CsvFilesTest {
         }
     }
 
+    @Test
+    void namesAndTextsOfTheStatementDoNotMatter() throws Exception {
+        String call = "CSVREAD('" + file("\uFEFF" + ROWS, StandardCharsets.UTF_16LE) + "')";
+        assertEquals("Zoë;Ann;", read("SELECT NAME FROM " + call + " reviews /* CREATE VIEW */"));
+        assertEquals(call + ";", read("SELECT $$" + call + "$$"));
+    }
+
     private static ResultSet bound(PreparedStatement prepared, String value) throws SQLException {
         prepared.setString(1, value);
         return prepared.executeQuery();

@@ -4,8 +4,8 @@ import static org.flotilladb.engine.internal.guard.KnownFeatures.OBJECT_MODIFIER
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.statement.SqlTokens;
-import org.flotilladb.engine.internal.statement.SqlTokens.Token;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.command.dml.SetTypes;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
@@ -34,14 +34,10 @@ final class FeatureRules {
     static Refusal find(String sql, Database database) {
         Mode mode = database.getMode();
         List<Token> tokens = SqlTokens.of(sql, mode);
-        int start = 0;
-        for (int i = 0; i <= tokens.size(); i++) {
-            if (i == tokens.size() || tokens.get(i).is(";")) {
-                Refusal refused = refusedStatement(tokens.subList(start, i), mode);
-                if (refused != null) {
-                    return refused;
-                }
-                start = i + 1;
+        for (List<Token> statement : SqlTokens.statements(tokens)) {
+            Refusal refused = refusedStatement(statement, mode);
+            if (refused != null) {
+                return refused;
             }
         }
         return refusedFunction(tokens, database);

@@ -3,7 +3,8 @@ package org.flotilladb.engine.internal.statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.statement.SqlTokens.Token;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.engine.Mode;
 import org.h2.util.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -30,20 +31,12 @@ public final class StatementText {
 
     private final String sql;
     private final List<Token> tokens;
-    private final List<List<Token>> statements = new ArrayList<>();
+    private final List<List<Token>> statements;
 
     public StatementText(String sql, Mode mode) {
         this.sql = sql;
         this.tokens = SqlTokens.of(sql, mode);
-        int start = 0;
-        for (int i = 0; i <= tokens.size(); i++) {
-            if (i == tokens.size() || tokens.get(i).is(";")) {
-                if (i > start) {
-                    statements.add(tokens.subList(start, i));
-                }
-                start = i + 1;
-            }
-        }
+        this.statements = SqlTokens.statements(tokens);
     }
 
     private static boolean defines(List<Token> statement) {
@@ -56,10 +49,7 @@ public final class StatementText {
     }
 
     boolean preparesCommit() {
-        return statements.stream()
-                .anyMatch(each -> each.size() > 1
-                        && each.get(0).is("PREPARE")
-                        && each.get(1).is("COMMIT"));
+        return statements.stream().anyMatch(each -> SqlTokens.begins(each, "PREPARE", "COMMIT"));
     }
 
     /** Returns whether the text calls a function of Flotilla, or computes a statement that may do so. */

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.statement;
+package org.flotilladb.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.flotilladb.engine.internal.statement.SqlTokens.Token;
+import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.engine.CastDataProvider;
 import org.h2.engine.Mode;
 import org.h2.jdbc.JdbcConnection;

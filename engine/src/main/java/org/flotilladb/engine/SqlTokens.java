@@ -1,10 +1,10 @@
-package org.flotilladb.engine.internal.statement;
+package org.flotilladb.engine;
 
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import org.flotilladb.engine.SqlScanner;
+import java.util.stream.IntStream;
 import org.h2.engine.Mode;
 import org.h2.message.DbException;
 import org.h2.util.StringUtils;
@@ -71,6 +71,33 @@ public final class SqlTokens {
             reader.readToken();
         }
         return reader.tokens;
+    }
+
+    /** Splits tokens at the semicolons, and leaves out statements without tokens. */
+    public static List<List<Token>> statements(List<Token> tokens) {
+        List<List<Token>> statements = new ArrayList<>();
+        int start = 0;
+        for (int i = 0; i <= tokens.size(); i++) {
+            if (i == tokens.size() || tokens.get(i).is(";")) {
+                if (i > start) {
+                    statements.add(tokens.subList(start, i));
+                }
+                start = i + 1;
+            }
+        }
+        return statements;
+    }
+
+    /** For the driver, which sees a text before the session does, and does not know its mode. */
+    public static List<List<Token>> statements(String sql) {
+        return statements(of(sql, Mode.getRegular()));
+    }
+
+    /** Returns whether a statement begins with these words. */
+    public static boolean begins(List<Token> statement, String... words) {
+        return statement.size() >= words.length
+                && IntStream.range(0, words.length)
+                        .allMatch(i -> statement.get(i).is(words[i]));
     }
 
     /** Returns the index of a word, or -1. */
