@@ -4,11 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +54,84 @@ class QueueWorkersTest {
         second.setAutoCommit(false);
         String next = "SELECT id FROM jobs WHERE state = 'new' ORDER BY " + order + " LIMIT 1 FOR UPDATE SKIP LOCKED";
         assertEquals(taken, run(first, next) + " " + run(second, next));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "state, due | due | 9 8",
+                "state, due | due DESC | 1 2",
+                "state | id | 1 2",
+                "state, id | id | 1 2",
+                "state | MOD(id, 3), due | 9 6",
+                "due, state | state, due DESC | 1 2"
+            })
+    void queryLocksOnlyItsResultWithAnyIndex(String index, String order, String taken) throws SQLException {
+        createQueue("BIGINT");
+        run(first, "CREATE INDEX chosen ON jobs(" + index + ")");
+        second.setAutoCommit(false);
+        String next =
+                "SELECT id FROM jobs USE INDEX (chosen) WHERE state = 'new' AND NOW() > DATE '2000-01-01' ORDER BY "
+                        + order + " LIMIT 1 FOR UPDATE SKIP LOCKED";
+        assertEquals(taken, run(first, next) + " " + run(second, next));
+    }
+
+    @Test
+    void lockingQueryReturnsTheRowsOfThePlainOne() throws SQLException {
+        Random random = new Random(Long.getLong("flotilla.seed", 1));
+        run(
+                first,
+                "CREATE TABLE t(id INT PRIMARY KEY, a INT, b INT, c INT NOT NULL); CREATE INDEX ON t(a, b); CREATE INDEX ON t(b DESC, c)");
+        run(
+                first,
+                "INSERT INTO t SELECT X - 20, NULLIF(MOD(X, 4), 3), NULLIF(MOD(X * 7, 5), 2), MOD(X, 3) FROM SYSTEM_RANGE(1, 60)");
+        for (int i = 0; i < 400; i++) {
+            String from = pick(
+                    random,
+                    "t",
+                    "t",
+                    "t JOIN t u ON u.id = t.c",
+                    "t u JOIN t ON u.id = t.c",
+                    "t LEFT JOIN t u ON u.id = t.a",
+                    "t JOIN (VALUES 0, 1) u(b) ON u.b = t.c");
+            String order = Stream.generate(
+                            () -> pick(random, "t.a", "t.b", "t.c", "-t.c", from.equals("t") ? "t.b" : "u.b")
+                                    + pick(random, "", "", " DESC", " NULLS LAST") + ", ")
+                    .limit(random.nextInt(3))
+                    .collect(Collectors.joining());
+            String query = "SELECT t.id FROM " + from + " WHERE "
+                    + pick(
+                            random,
+                            "TRUE",
+                            "t.a = 1",
+                            "t.b = 3",
+                            "t.a IN (2, 0)",
+                            "t.b > 0",
+                            "t.a = 1 AND t.b = 3",
+                            "t.a IS NULL")
+                    + " ORDER BY " + order + pick(random, "t.id", "t.id DESC") + pick(random, "", " OFFSET 2 ROWS")
+                    + " FETCH NEXT 3 ROWS ONLY";
+            try (PreparedStatement plain = first.prepareStatement(query);
+                    PreparedStatement locking = first.prepareStatement(query + " FOR UPDATE")) {
+                assertEquals(ids(plain), ids(locking), query);
+                assertEquals(ids(plain), ids(locking), query);
+            }
+        }
+    }
+
+    private static String pick(Random random, String... choices) {
+        return choices[random.nextInt(choices.length)];
+    }
+
+    private static List<Integer> ids(PreparedStatement query) throws SQLException {
+        List<Integer> ids = new ArrayList<>();
+        try (ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                ids.add(rows.getInt(1));
+            }
+        }
+        return ids;
     }
 
     @ParameterizedTest

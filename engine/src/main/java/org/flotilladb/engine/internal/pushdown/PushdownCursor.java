@@ -16,21 +16,25 @@ import org.h2.table.TableFilter;
  * Replaces the cursor through which a query of H2 searches an index, because H2 does not tell the index which query is searching. The plan
  * and its indexes remain the same. Used by the thread of the session.
  */
-public final class PushdownCursor extends IndexCursor {
-    private final TableFilter filter;
+public class PushdownCursor extends IndexCursor {
+    final TableFilter filter;
     /** Null if the search is left to H2. */
     private PushdownIndex index;
     /** The cursor of the current search; null if H2 has it. */
     private Cursor found;
 
-    private PushdownCursor(TableFilter filter) {
+    PushdownCursor(TableFilter filter) {
         this.filter = filter;
     }
 
     /** Called while H2 plans a statement, possibly several times. */
     public static void install(TableFilter filter) {
         if (filter.getIndex() == null && !(H2Fields.CURSOR.get(filter) instanceof PushdownCursor)) {
-            H2Fields.CURSOR.set(filter, new PushdownCursor(filter));
+            H2Fields.CURSOR.set(
+                    filter,
+                    LockOrderCursor.suits(filter.getSelect())
+                            ? new LockOrderCursor(filter)
+                            : new PushdownCursor(filter));
         }
     }
 
@@ -60,7 +64,7 @@ public final class PushdownCursor extends IndexCursor {
         }
     }
 
-    private static boolean isOneRange(ArrayList<IndexCondition> conditions) {
+    static boolean isOneRange(ArrayList<IndexCondition> conditions) {
         for (int i = 0; i < conditions.size(); i++) {
             int type = conditions.get(i).getCompareType();
             if (type == Comparison.IN_LIST || type == Comparison.IN_ARRAY || type == Comparison.IN_QUERY) {

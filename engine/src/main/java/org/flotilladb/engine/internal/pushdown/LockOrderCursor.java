@@ -1,0 +1,210 @@
+package org.flotilladb.engine.internal.pushdown;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import org.flotilladb.engine.internal.h2.H2Fields;
+import org.h2.command.query.Select;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.ExpressionVisitor;
+import org.h2.expression.condition.Comparison;
+import org.h2.index.Index;
+import org.h2.index.IndexCondition;
+import org.h2.index.IndexSort;
+import org.h2.result.Row;
+import org.h2.result.SearchRow;
+import org.h2.result.SortOrder;
+import org.h2.table.Column;
+import org.h2.table.IndexColumn;
+import org.h2.table.TableFilter;
+import org.h2.value.Value;
+
+/**
+ * Gives a locking query with a limit the rows of its first table in the order of the result, so that it locks no rows beyond the limit. H2
+ * would lock all matching rows and sort them afterwards, unless the order is that of the first columns of an index. Used by the thread of
+ * the session.
+ */
+final class LockOrderCursor extends PushdownCursor {
+    /** @param keys the values of the sorted expressions, at their positions in a row of the result */
+    private record Candidate(Row row, Value[] keys) {}
+
+    private final Select select;
+    private boolean reverse;
+
+    /** How many expressions of the order this cursor sorts by. -1 before the first search, 0 if it leaves the order to H2. */
+    private int sortedKeys = -1;
+
+    /** How many of them the index has sorted already. Rows that are equal in these form a group, which is sorted on the heap. */
+    private int indexKeys;
+
+    private Iterator<Candidate> group = Collections.emptyIterator();
+    private Candidate firstOfNextGroup;
+    private boolean hasEnded;
+    private Row current;
+
+    LockOrderCursor(TableFilter filter) {
+        super(filter);
+        this.select = filter.getSelect();
+        // H2 asks whether the rows have an order before it searches, and how far that goes only afterwards.
+        H2Fields.SORTED_BY_INDEX.set(select, 1);
+    }
+
+    /** The first table must get this cursor, whichever the planner chooses. The condition is evaluated before and after sorting. */
+    static boolean suits(Select select) {
+        return select != null
+                && select.getForUpdate() != null
+                && select.getFetch() != null
+                && select.getSortOrder() != null
+                && !select.isWithTies()
+                && ((List<?>) H2Fields.TOP_FILTERS.get(select)).stream().allMatch(each -> isOurs((TableFilter) each))
+                && isRepeatable(select.getCondition())
+                && select.getExpressions().stream().allMatch(LockOrderCursor::isRepeatable);
+    }
+
+    private static boolean isOurs(TableFilter filter) {
+        return filter.getTable().isRowLockable()
+                && filter.getTable().getScanIndex(filter.getSession()) instanceof PushdownIndex;
+    }
+
+    private static boolean isRepeatable(Expression expression) {
+        return expression == null
+                || (expression.isEverything(ExpressionVisitor.READONLY_VISITOR)
+                        && expression.isEverything(ExpressionVisitor.QUERY_COMPARABLE_VISITOR));
+    }
+
+    @Override
+    public void setIndex(Index chosen, boolean isReverse) {
+        super.setIndex(chosen, isReverse);
+        reverse = isReverse;
+    }
+
+    @Override
+    public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        if (sortedKeys < 0) {
+            plan(conditions);
+        }
+        group = Collections.emptyIterator();
+        firstOfNextGroup = null;
+        hasEnded = false;
+        super.find(session, conditions);
+    }
+
+    private void plan(ArrayList<IndexCondition> conditions) {
+        sortedKeys = 0;
+        if (select.getTopTableFilter() != filter
+                || H2Fields.SORTED_BY_INDEX.get(select).equals(IndexSort.FULLY_SORTED)) {
+            return;
+        }
+        int[] positions = select.getSortOrder().getQueryColumnIndexes();
+        int keys = 0;
+        while (keys < positions.length
+                && needsNoJoinedTable(select.getExpressions().get(positions[keys]))) {
+            keys++;
+        }
+        H2Fields.SORTED_BY_INDEX.set(select, keys == positions.length ? IndexSort.FULLY_SORTED : keys);
+        indexKeys = isOneRange(conditions) ? keysSortedByIndex(conditions) : 0;
+        sortedKeys = indexKeys >= keys ? 0 : keys;
+    }
+
+    private boolean needsNoJoinedTable(Expression expression) {
+        List<TableFilter> all = new ArrayList<>();
+        filter.visit(all::add);
+        return all.stream()
+                .allMatch(each ->
+                        each == filter || expression.isEverything(ExpressionVisitor.getNotFromResolverVisitor(each)));
+    }
+
+    /** The entries of an index are ordered by its columns, then by the row number. A column that has one value does not matter. */
+    private int keysSortedByIndex(List<IndexCondition> conditions) {
+        Index index = filter.getIndex();
+        List<IndexColumn> columns =
+                new ArrayList<>(index.getIndexType().isScan() ? List.of() : List.of(index.getIndexColumns()));
+        int main = filter.getTable().getMainIndexColumn();
+        if (main >= 0) {
+            columns.add(new IndexColumn(filter.getTable().getColumn(main)));
+        }
+        columns.removeIf(each -> conditions.stream()
+                .anyMatch(condition -> condition.getCompareType() == Comparison.EQUAL
+                        && !condition.isCompoundColumns()
+                        && condition.getColumn() == each.column));
+        SortOrder order = select.getSortOrder();
+        int keys = 0;
+        while (keys < Math.min(columns.size(), order.getSortTypes().length) && sorts(columns.get(keys), order, keys)) {
+            keys++;
+        }
+        return keys;
+    }
+
+    private boolean sorts(IndexColumn indexed, SortOrder order, int key) {
+        Expression sorted =
+                select.getExpressions().get(order.getQueryColumnIndexes()[key]).getNonAliasExpression();
+        Column column = indexed.column;
+        int given =
+                filter.getSession().getDatabase().getDefaultNullOrdering().addExplicitNullOrdering(indexed.sortType);
+        int differences = order.getSortTypesWithNullOrdering()[key] ^ (reverse ? SortOrder.inverse(given) : given);
+        return sorted instanceof ExpressionColumn plain
+                && plain.getTableFilter() == filter
+                && plain.getColumn() == column
+                && (column.isNullable() ? differences : differences & SortOrder.DESCENDING) == 0;
+    }
+
+    @Override
+    public boolean next() {
+        if (sortedKeys == 0) {
+            return super.next();
+        }
+        if (!group.hasNext()) {
+            group = readGroup().iterator();
+        }
+        current = group.hasNext() ? group.next().row : null;
+        return current != null;
+    }
+
+    private List<Candidate> readGroup() {
+        SortOrder order = select.getSortOrder();
+        List<Candidate> found = new ArrayList<>();
+        Candidate next = firstOfNextGroup != null ? firstOfNextGroup : readCandidate();
+        while (next != null && (found.isEmpty() || order.compare(found.get(0).keys, next.keys, indexKeys) == 0)) {
+            found.add(next);
+            next = readCandidate();
+        }
+        firstOfNextGroup = next;
+        found.sort(Comparator.comparing(Candidate::keys, (one, other) -> order.compare(one, other, sortedKeys)));
+        return found;
+    }
+
+    /** Returns the next row of the index that may belong to the result, or null. */
+    private Candidate readCandidate() {
+        SessionLocal session = filter.getSession();
+        Expression condition = filter.getJoin() == null ? select.getCondition() : filter.getFilterCondition();
+        while (!hasEnded && super.next()) {
+            session.checkCanceled();
+            Row row = super.get();
+            filter.set(row);
+            if (condition == null || condition.getBooleanValue(session)) {
+                Value[] keys = new Value[select.getExpressions().size()];
+                for (int i = 0; i < sortedKeys; i++) {
+                    int position = select.getSortOrder().getQueryColumnIndexes()[i];
+                    keys[position] = select.getExpressions().get(position).getValue(session);
+                }
+                return new Candidate(row, keys);
+            }
+        }
+        hasEnded = true;
+        return null;
+    }
+
+    @Override
+    public Row get() {
+        return sortedKeys == 0 ? super.get() : current;
+    }
+
+    @Override
+    public SearchRow getSearchRow() {
+        return sortedKeys == 0 ? super.getSearchRow() : current;
+    }
+}
