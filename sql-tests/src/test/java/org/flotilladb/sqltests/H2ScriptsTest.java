@@ -13,8 +13,10 @@ import org.junit.jupiter.api.Test;
 /** Runs the SQL test scripts of H2, which are not part of this project. Skipped if they are missing. */
 @Tag("conformance")
 class H2ScriptsTest {
-    /** The missing features are spatial indexes, and listings that show the schema of Flotilla's functions. */
-    /** The others include the two-phase commit of H2, which Flotilla rejects. */
+    /**
+     * The missing features are spatial indexes, two-phase commit, and listings that show the schema of Flotilla's functions. Flotilla also
+     * rejects the DDL statements after which H2 could not load its catalog.
+     */
     private static final double LEAST_SHARE = 0.9970;
 
     @Test

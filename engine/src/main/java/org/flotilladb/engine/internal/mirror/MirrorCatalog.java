@@ -171,6 +171,7 @@ public final class MirrorCatalog {
         int unloadedBefore = unloaded.size();
         CatalogChange change = new CatalogChange(definitions, unloaded.values());
         renamed.keySet().removeAll(touchedIds);
+        boolean hasOrphans = dropSynonymsOfDroppedSchemas(transaction);
         for (int id : touchedIds) {
             byte[] value = transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), id));
             CatalogRow row = value == null ? null : new CatalogRow(value);
@@ -201,9 +202,27 @@ public final class MirrorCatalog {
                     RecordedSettings.of(mirror.owner().settings(), mirror.database())
                             .toBytes());
         }
-        if (!rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
+        if (hasOrphans || !rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
             mirror.retire();
         }
+    }
+
+    /** H2 forgets the synonyms for tables of other schemas. Returns whether there were any; their tables still refer to them. */
+    private boolean dropSynonymsOfDroppedSchemas(KeyTransaction transaction) {
+        boolean dropsSchema = touchedIds.stream()
+                .map(definitions::get)
+                .anyMatch(each -> each != null
+                        && each.type() == DbObject.SCHEMA
+                        && transaction.get(CatalogKeys.catalogRow(mirror.databaseId(), each.id())) == null);
+        boolean found = false;
+        for (Definition each : dropsSchema ? definitions.all() : List.<Definition>of()) {
+            if (each.type() == DbObject.SYNONYM
+                    && mirror.database().findSchema(each.name().schema()) == null) {
+                transaction.delete(CatalogKeys.catalogRow(mirror.databaseId(), each.id()));
+                found |= touchedIds.add(each.id());
+            }
+        }
+        return found;
     }
 
     private boolean isEmpty() {
