@@ -3,22 +3,30 @@ package org.flotilladb.engine.internal;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
+import java.util.Random;
 import org.flotilladb.engine.SqlSession;
 import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a statement sees while its triggers and functions run statements of their own. */
 public class NestedStatementsTest {
+    private static final String STAFF =
+            "SELECT COALESCE(LISTAGG(CONCAT(id, ':', boss, ':', pay), ' ') WITHIN GROUP (ORDER BY id), '') FROM staff";
+
     private final SqlFixture fixture = new SqlFixture();
     private SqlSession session;
 
@@ -91,6 +99,82 @@ public class NestedStatementsTest {
             run(session, "DELETE FROM lines", "DELETE FROM audit", "UPDATE counter SET n = 0", sql);
             check(session, "SELECT COUNT(*) FROM lines", "4");
         }
+    }
+
+    /** The statement reaches a row after a cascade or a function has written it. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            MERGE INTO staff USING (VALUES 1, 2) s(i) ON id = i WHEN MATCHED THEN DELETE | 3::30
+            MERGE INTO staff USING (VALUES 1, 2) s(i) ON id = i WHEN MATCHED AND i = 1 THEN DELETE WHEN MATCHED THEN UPDATE SET pay = 21 | 2::21 3:2:30
+            MERGE INTO staff USING (VALUES 1, 2) s(i) ON id = i WHEN MATCHED THEN UPDATE SET id = id + 10 | 3:12:30 11::10 12:11:20
+            UPDATE staff SET pay = pay + try_to(CONCAT('UPDATE staff SET pay = pay + 100 WHERE id = ', (id + 1))) | 1::11 2:1:121 3:2:131
+            DELETE FROM staff WHERE id > 1 AND try_to(CONCAT('UPDATE staff SET pay = pay + 1 WHERE id < ', id)) = 1 | 1::12
+            DELETE FROM staff WHERE id > 1 AND try_to(CONCAT('DELETE FROM staff WHERE id = ', (id - 1))) = 1 | ``
+            """)
+    void statementWritesTheRowThatItsCascadesAndFunctionsHaveLeft(String sql, String rows) throws SQLException {
+        for (boolean autoCommit : new boolean[] {true, false}) {
+            createStaff(autoCommit);
+            run(session, sql, "COMMIT");
+            check(session, STAFF, rows);
+            check(session, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE IS NOT NULL", "");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void updateFailsInsteadOfUndoingTheWriteOfItsFunction(boolean autoCommit) throws SQLException {
+        createStaff(autoCommit);
+        SQLException refused = assertThrows(
+                SQLException.class,
+                () -> run(
+                        session,
+                        "UPDATE staff SET pay = pay + try_to('UPDATE staff SET pay = 0 WHERE id = ' || (id - 1))"));
+        assertEquals("27000", refused.getSQLState());
+        check(session, STAFF, "1::10 2:1:20 3:2:30");
+    }
+
+    @Test
+    void writesWithinWritesKeepIndexesAndForeignKeysRight() throws SQLException {
+        long seed = Long.getLong("flotilla.seed", 1);
+        Random random = new Random(seed);
+        for (int i = 0; i < Integer.getInteger("flotilla.queries", 60); i++) {
+            createStaff(random.nextBoolean());
+            String sql = randomWrite(random, "try_to('" + randomWrite(random, "1") + "')");
+            try {
+                run(session, sql);
+            } catch (SQLException e) {
+                assertTrue(e.getSQLState().startsWith("2"), "seed " + seed + ": " + e);
+            }
+            run(session, "COMMIT");
+            check(
+                    session,
+                    "SELECT $$seed " + seed + ": " + sql
+                            + ": $$ || MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE IS NOT NULL",
+                    "");
+        }
+    }
+
+    private static String randomWrite(Random random, String one) {
+        int id = 1 + random.nextInt(3);
+        String set = List.of("pay = pay + ", "id = id + 3 + ", "boss = ").get(random.nextInt(3)) + one;
+        String merge = "MERGE INTO staff USING (VALUES 1, 2, 3) s(i) ON id = i WHEN MATCHED AND i = " + id;
+        List<String> writes = List.of(
+                "UPDATE staff SET " + set + " WHERE id >= " + id,
+                "DELETE FROM staff WHERE id <> " + id + " AND id > " + one + " - 1",
+                "MERGE INTO staff KEY (id) VALUES (" + id + ", NULL, 40), (4, 3, 50 + " + one + ")",
+                merge + " THEN DELETE WHEN MATCHED THEN UPDATE SET " + set,
+                merge + " AND " + one + " = 1 THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (i, 1, i)");
+        return writes.get(random.nextInt(writes.size()));
+    }
+
+    private void createStaff(boolean autoCommit) throws SQLException {
+        session.setAutoCommit(true);
+        run(
+                session,
+                "DROP TABLE IF EXISTS staff",
+                "CREATE TABLE staff(id INT PRIMARY KEY, boss INT REFERENCES staff ON DELETE SET NULL ON UPDATE CASCADE, pay INT UNIQUE)",
+                "INSERT INTO staff VALUES (1, NULL, 10), (2, 1, 20), (3, 2, 30)");
+        session.setAutoCommit(autoCommit);
     }
 
     @Test

@@ -19,7 +19,7 @@ import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.TextOrderRecord;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
-import org.flotilladb.engine.internal.table.TextIndexes;
+import org.flotilladb.engine.internal.table.TextEntries;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -114,7 +114,7 @@ class TextIndexesTest {
 
     /** Changes all index entries to those of a process with another text order. */
     private void orderOtherwise() throws SQLException {
-        for (EntryIndex index : TextIndexes.of(h2(session))) {
+        for (EntryIndex index : TextEntries.indexes(h2(session))) {
             below(keys -> {
                 KeyCursor entries = keys.scan(index.prefix(), KeyBytes.after(index.prefix()), false, 0);
                 while (entries.next()) {
@@ -172,7 +172,7 @@ class TextIndexesTest {
 
     @Test
     void rebuildKeepsRowsWhoseUniqueValuesHaveBecomeEqual() throws SQLException {
-        EntryIndex names = TextIndexes.of(h2(session)).stream()
+        EntryIndex names = TextEntries.indexes(h2(session)).stream()
                 .filter(index -> index.getIndexType().isUnique())
                 .findFirst()
                 .orElseThrow();

@@ -1,15 +1,14 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.sql.SQLException;
+import java.util.function.Predicate;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
-import org.flotilladb.engine.internal.catalog.ConflictBackoff;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.h2.message.DbException;
 
 /**
  * Runs the small transactions of a job. Each commits the checkpoint with its writes, so no batch is lost or repeated, and
@@ -17,7 +16,9 @@ import org.h2.message.DbException;
  */
 final class BatchRunner {
 
-    private static final int MAX_CONFLICTS = 20;
+    private static final int MAX_ATTEMPTS = 32;
+    private static final Predicate<Exception> IS_CONFLICT = ConflictBackoff.after(KeySpaceException.Kind.CONFLICT);
+    private static final Predicate<Exception> IS_TOO_LARGE = ConflictBackoff.after(KeySpaceException.Kind.TOO_LARGE);
 
     /** The work of one transaction. It may run again, and changes only the checkpoint that it receives. */
     interface Batch {
@@ -63,23 +64,18 @@ final class BatchRunner {
     }
 
     void run(Batch batch) throws SQLException {
-        for (int conflicts = 0; ; ) {
-            job.checkRunning();
-            try {
-                commit(batch);
-                return;
-            } catch (SQLException | KeySpaceException | DbException e) {
-                KeySpaceException cause = SqlErrorConverter.find(e, KeySpaceException.class);
-                KeySpaceException.Kind kind = cause == null ? null : cause.kind();
-                if (kind == KeySpaceException.Kind.TOO_LARGE && maxKeys > 1) {
-                    maxKeys /= 2;
-                } else if (kind == KeySpaceException.Kind.CONFLICT && ++conflicts < MAX_CONFLICTS) {
-                    ConflictBackoff.pause(conflicts);
-                } else {
-                    throw e;
-                }
-            }
-        }
+        ConflictBackoff.repeat(
+                MAX_ATTEMPTS, e -> IS_CONFLICT.test(e) || (IS_TOO_LARGE.test(e) && halvesBatch()), () -> {
+                    job.checkRunning();
+                    commit(batch);
+                    return null;
+                });
+    }
+
+    private boolean halvesBatch() {
+        boolean isPossible = maxKeys > 1;
+        maxKeys = Math.max(1, maxKeys / 2);
+        return isPossible;
     }
 
     private void commit(Batch batch) throws SQLException {

@@ -50,7 +50,7 @@ final class RowCopier {
         this.target = plan.target();
         this.session = plan.run().h2();
         this.lobs = database.lobs();
-        this.targetLobs = new RowLobs(target);
+        this.targetLobs = target.lobs();
         this.checkCanceled = job::checkRunning;
         boolean hasSource = plan.source() != null;
         this.sourceRows = hasSource ? CatalogKeys.rows(database.id(), state.sourceTable) : null;

@@ -2,15 +2,15 @@ package org.flotilladb.engine.internal.backup;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Predicate;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
-import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
@@ -24,7 +24,8 @@ public final class StagedDatabase {
     private static final int MAX_ATTEMPTS = 6;
 
     /** Each transaction of this class may be repeated after it has committed. */
-    private static final Set<Kind> TEMPORARY = Set.of(Kind.LOCK_TIMEOUT, Kind.UNAVAILABLE, Kind.UNKNOWN_OUTCOME);
+    private static final Predicate<Exception> IS_TEMPORARY =
+            ConflictBackoff.after(Kind.LOCK_TIMEOUT, Kind.UNAVAILABLE, Kind.UNKNOWN_OUTCOME);
 
     private final RestoreTarget target;
     private final long number;
@@ -164,15 +165,7 @@ public final class StagedDatabase {
 
     /** Also outlasts an election, and the locks of a killed restore. */
     private static long commit(RestoreTarget target, AutonomousTransactions.Work work) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return new AutonomousTransactions(target.keySpace()).run(work);
-            } catch (KeySpaceException e) {
-                if (attempt == MAX_ATTEMPTS || !TEMPORARY.contains(e.kind())) {
-                    throw e;
-                }
-            }
-            ConflictBackoff.pause(attempt);
-        }
+        return ConflictBackoff.repeat(
+                MAX_ATTEMPTS, IS_TEMPORARY, () -> new AutonomousTransactions(target.keySpace()).run(work));
     }
 }

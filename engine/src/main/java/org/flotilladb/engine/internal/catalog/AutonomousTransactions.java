@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.catalog;
 
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -36,7 +37,7 @@ public final class AutonomousTransactions {
 
     /** Runs and commits a transaction, and repeats it after a conflict. */
     public long run(Work work) {
-        for (int attempt = 1; ; attempt++) {
+        return ConflictBackoff.repeat(MAX_ATTEMPTS, ConflictBackoff.after(KeySpaceException.Kind.CONFLICT), () -> {
             KeyTransaction transaction = reader();
             boolean committed = false;
             try {
@@ -44,17 +45,12 @@ public final class AutonomousTransactions {
                 transaction.commit();
                 committed = true;
                 return result;
-            } catch (KeySpaceException e) {
-                if (e.kind() != KeySpaceException.Kind.CONFLICT || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
             } finally {
                 if (!committed) {
                     transaction.rollback();
                 }
             }
-            ConflictBackoff.pause(attempt);
-        }
+        });
     }
 
     /**

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.message.DbException;
@@ -154,20 +155,15 @@ public final class LobStorage {
     }
 
     private void commit(byte[] lob, long table, byte[] pending, long first, List<byte[]> chunks) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                if (autonomous.run(transaction -> put(transaction, lob, table, pending, first, chunks)) == ABANDONED) {
-                    throw new KeySpaceException(
-                            KeySpaceException.Kind.CONFLICT,
-                            "The transaction has lost the lock on a LOB that it writes: run it again.");
-                }
-                return;
-            } catch (KeySpaceException e) {
-                // Writing the same chunks again is harmless.
-                if (e.kind() != KeySpaceException.Kind.UNKNOWN_OUTCOME || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
-            }
+        // Writing the same chunks again is harmless.
+        long result = ConflictBackoff.repeat(
+                MAX_ATTEMPTS,
+                ConflictBackoff.after(KeySpaceException.Kind.UNKNOWN_OUTCOME),
+                () -> autonomous.run(transaction -> put(transaction, lob, table, pending, first, chunks)));
+        if (result == ABANDONED) {
+            throw new KeySpaceException(
+                    KeySpaceException.Kind.CONFLICT,
+                    "The transaction has lost the lock on a LOB that it writes: run it again.");
         }
     }
 

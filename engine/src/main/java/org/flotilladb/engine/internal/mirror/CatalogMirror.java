@@ -15,14 +15,15 @@ import org.flotilladb.engine.internal.lob.MirrorLobs;
 import org.flotilladb.engine.internal.sequence.ColumnSequences;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
-import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.RowSequences;
+import org.flotilladb.engine.internal.table.TextEntries;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.schema.Sequence;
+import org.h2.table.Table;
 
 /**
  * An in-memory database of H2 that shows the catalog at one version. H2 builds it from the rows of its catalog table
@@ -74,7 +75,7 @@ public final class CatalogMirror extends MirrorContext {
                     mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
             mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());
-            mirror.textIndexes().verify(mirror.keeperSession);
+            mirror.textIndexes().verify(reader -> TextEntries.fit(mirror.keeperSession, reader));
             mirror.catalogVersion().checkUnchanged();
             SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode());
             sequences.loadAll(unusedValues);
@@ -208,8 +209,8 @@ public final class CatalogMirror extends MirrorContext {
     }
 
     @Override
-    public RowSequences rowSequences(KeySpaceTable table) {
-        return new ColumnSequences(table, this::sequences);
+    public RowSequences rowSequences(Table table) {
+        return new ColumnSequences(table, catalogVersion(), this::sequences);
     }
 
     @Override

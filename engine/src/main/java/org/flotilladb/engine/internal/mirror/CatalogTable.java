@@ -43,7 +43,7 @@ public final class CatalogTable extends KeySpaceTable {
         super(data, mirror, 0, CatalogKeys.catalogRows(mirror.databaseId()));
         this.mirror = mirror;
         this.catalog = new MirrorCatalog(mirror, builtIns);
-        mirror.setCatalogTable(this);
+        mirror.setDefiner(this::exclusiveSession);
         mirror.setCatalog(catalog);
     }
 

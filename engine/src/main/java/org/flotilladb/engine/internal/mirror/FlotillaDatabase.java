@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -20,6 +21,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -411,22 +413,16 @@ public final class FlotillaDatabase implements SqlDatabase {
             throws SQLException {
         statistics.load();
         jobs.lookForSchemaChanges();
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return CatalogMirror.open(this, user, passwordHash, values);
-            } catch (SQLException e) {
-                if (!isTemporary(e) || attempt == MAX_OPEN_ATTEMPTS) {
-                    throw SqlErrorConverter.surfaced(e);
-                }
-            }
+        Predicate<Exception> isTemporary = ConflictBackoff.after(
+                KeySpaceException.Kind.CONFLICT,
+                KeySpaceException.Kind.STALE_SCHEMA,
+                KeySpaceException.Kind.LOCK_TIMEOUT);
+        try {
+            return ConflictBackoff.repeat(
+                    MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, passwordHash, values));
+        } catch (SQLException e) {
+            throw SqlErrorConverter.surfaced(e);
         }
-    }
-
-    private static boolean isTemporary(SQLException e) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        return kind == KeySpaceException.Kind.CONFLICT
-                || kind == KeySpaceException.Kind.STALE_SCHEMA
-                || kind == KeySpaceException.Kind.LOCK_TIMEOUT;
     }
 
     @Override

@@ -14,6 +14,7 @@ import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.codec.TextOrderRecord;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.TextEntries;
 import org.flotilladb.engine.internal.table.TextIndexes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -59,7 +60,7 @@ public final class IndexRebuild {
         this.mirror = mirror;
         this.session = session;
         this.definition = new SchemaChange(mirror.catalogVersion());
-        this.indexes = TextIndexes.of(session);
+        this.indexes = TextEntries.indexes(session);
     }
 
     /**

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.function.Supplier;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.statement.SequenceRequest.Values;
-import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.internal.table.RowSequences;
 import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
@@ -15,6 +15,7 @@ import org.h2.expression.SequenceValue;
 import org.h2.result.Row;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
+import org.h2.table.Table;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
 
@@ -29,14 +30,16 @@ public final class ColumnSequences implements RowSequences {
     private record Found(
             long version, Column[] columns, Sequence[] identities, List<List<Sequence>> defaults, Values values) {}
 
-    private final KeySpaceTable table;
+    private final Table table;
+    private final MirrorVersion catalog;
     /** Returns null until the mirror is complete. */
     private final Supplier<SequenceBlocks> sequences;
 
     private volatile Found found;
 
-    public ColumnSequences(KeySpaceTable table, Supplier<SequenceBlocks> sequences) {
+    public ColumnSequences(Table table, MirrorVersion catalog, Supplier<SequenceBlocks> sequences) {
         this.table = table;
+        this.catalog = catalog;
         this.sequences = sequences;
     }
 
@@ -97,7 +100,7 @@ public final class ColumnSequences implements RowSequences {
     private Found found() {
         Found known = found;
         Column[] columns = table.getColumns();
-        if (known != null && known.version == table.mirror().version() && known.columns == columns) {
+        if (known != null && known.version == catalog.number() && known.columns == columns) {
             return known;
         }
         Sequence[] identities = new Sequence[columns.length];
@@ -125,7 +128,7 @@ public final class ColumnSequences implements RowSequences {
             any |= identities[i] != null || !sequences.isEmpty();
         }
         Values values = repeats ? Values.MANY : Values.ONE;
-        Found now = new Found(table.mirror().version(), columns, any ? identities : null, defaults, values);
+        Found now = new Found(catalog.number(), columns, any ? identities : null, defaults, values);
         found = now;
         return now;
     }

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.function.Function;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
-import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 
@@ -51,18 +51,15 @@ final class JobInsertExecutor implements JobInserts {
         if (!rows.isEmpty() && commitAll(insertSql, rows, job, checkpoint.apply(List.of()))) {
             return;
         }
-        for (int attempt = 1; ; attempt++) {
-            try {
-                commitAccepted(insertSql, rows, job, checkpoint);
-                return;
-            } catch (SQLException e) {
-                boolean isConflict = "40001".equals(e.getSQLState()) || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1;
-                if (!isConflict || attempt == MAX_ATTEMPTS) {
-                    throw e;
-                }
-                ConflictBackoff.pause(attempt);
-            }
-        }
+        ConflictBackoff.repeat(MAX_ATTEMPTS, JobInsertExecutor::isConflict, () -> {
+            commitAccepted(insertSql, rows, job, checkpoint);
+            return null;
+        });
+    }
+
+    private static boolean isConflict(Exception error) {
+        return error instanceof SQLException e
+                && ("40001".equals(e.getSQLState()) || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1);
     }
 
     private boolean commitAll(String insertSql, List<Object[]> rows, OwnedJob job, byte[] checkpoint)

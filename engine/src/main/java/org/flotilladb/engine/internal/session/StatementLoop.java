@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession.SqlWork;
-import org.flotilladb.engine.internal.catalog.ConflictBackoff;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -13,6 +12,7 @@ import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.h2.engine.SessionLocal;

@@ -60,7 +60,12 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         this.regionTable = table;
         this.codec = new KeyCodec(columns, table.getCompareMode());
         this.texts = codec.ordersTexts() ? table.mirror().textIndexes() : null;
-        this.generation = texts == null ? 0 : texts.open(table.getCompareMode(), !database.isStarting());
+        this.generation = texts == null
+                ? 0
+                : texts.open(
+                        table.getCompareMode(),
+                        () -> !database.isStarting()
+                                && TextEntries.indexes(table.mirror().keeper()).isEmpty());
         this.prefix = CatalogKeys.index(table.mirror().databaseId(), table.physicalId(), id, generation);
     }
 

@@ -28,7 +28,7 @@ import org.h2.value.ValueNull;
  *
  * One of the two transactions then fails to commit. H2 makes the other checks of foreign keys. Safe for many threads.
  */
-public final class ForeignKeyLocks {
+public final class ForeignKeyLocks implements InsertChecks.Parents {
     private final KeySpaceTable table;
     private final ConcurrentHashMap<ConstraintReferential, KeyCodec> codecs = new ConcurrentHashMap<>();
 
@@ -50,11 +50,8 @@ public final class ForeignKeyLocks {
         }
     }
 
-    /**
-     * Returns whether each row must be checked immediately, because a foreign key refers to the same table or to a
-     * temporary table.
-     */
-    boolean needImmediateCheck() {
+    @Override
+    public boolean needImmediateCheck() {
         for (Constraint constraint : table.getConstraints()) {
             if (constraint instanceof ConstraintReferential reference
                     && reference.getTable() == table
@@ -65,8 +62,8 @@ public final class ForeignKeyLocks {
         return false;
     }
 
-    /** Returns whether the table has foreign keys. */
-    boolean any() {
+    @Override
+    public boolean any() {
         for (Constraint constraint : table.getConstraints()) {
             if (constraint instanceof ConstraintReferential reference && reference.getTable() == table) {
                 return true;
@@ -75,13 +72,8 @@ public final class ForeignKeyLocks {
         return false;
     }
 
-    /**
-     * Calls {@code use} for each parent to which a row refers. The arguments are the key of the referenced values, and
-     * the key of the parent row. The second one is null unless the foreign key refers to the row number.
-     *
-     * @return false if a column has a value that no parent can have
-     */
-    boolean forEachParent(SessionLocal session, Row row, BiConsumer<byte[], byte[]> use) {
+    @Override
+    public boolean forEachParent(SessionLocal session, Row row, BiConsumer<byte[], byte[]> use) {
         boolean possible = true;
         for (Constraint constraint : table.getConstraints()) {
             if (constraint instanceof ConstraintReferential reference

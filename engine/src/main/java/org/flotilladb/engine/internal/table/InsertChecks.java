@@ -5,19 +5,24 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.txn.SessionTransaction;
+import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Command;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 import org.h2.result.Row;
+import org.h2.schema.TriggerObject;
+import org.h2.table.Column;
 
 /**
  * Postpones the checks of inserted rows: whether their unique keys exist, and whether their parents exist. Later it
  * makes many checks with one request for each Region. It makes them in the order of the rows, so that H2 reports the
  * same error as with immediate checks. Until then the write buffer contains the rows as keys that must not exist at the
- * commit. {@link KeySpaceTable} and its indexes call it. Used by the thread of the session.
+ * commit. The table and its indexes call it. Used by the thread of the session.
  */
 public final class InsertChecks {
     /** The maximum number of postponed checks. They are made when the number is reached. */
@@ -27,6 +32,35 @@ public final class InsertChecks {
     interface Unique {
         /** Creates the error for a row whose key exists. */
         DbException duplicate(SessionLocal session, Row row, byte[] existing);
+    }
+
+    /** The foreign keys of a table. */
+    interface Parents {
+        /** Returns whether the table has foreign keys. */
+        boolean any();
+
+        /** Returns whether each row must be checked immediately, because a foreign key refers to the same table or to a temporary table. */
+        boolean needImmediateCheck();
+
+        /**
+         * Calls {@code use} for each parent to which a row refers. The arguments are the key of the referenced values, and
+         * the key of the parent row. The second one is null unless the foreign key refers to the row number.
+         *
+         * @return false if a column has a value that no parent can have
+         */
+        boolean forEachParent(SessionLocal session, Row row, BiConsumer<byte[], byte[]> use);
+    }
+
+    /** A table into which rows are inserted. */
+    interface Target extends StoredTable {
+        List<TriggerObject> getTriggers();
+
+        Column[] getColumns();
+
+        Parents references();
+
+        /** Lets H2 check the foreign keys of an inserted row. */
+        void checkReferences(SessionLocal session, Row row);
     }
 
     /** How long checks can be postponed. */
@@ -40,14 +74,16 @@ public final class InsertChecks {
     }
 
     /** One check. A check of parents has no index and no key. */
-    private record Check(KeySpaceTable table, Unique index, Row row, byte[] key) {}
+    private record Check(Target table, Unique index, Row row, byte[] key) {}
 
-    private final SessionState state;
+    private final SessionTransaction state;
+    private final KeyLocks locks;
+    private final TakenSequenceValues given;
     private final List<Check> pending = new ArrayList<>();
     private Scope scope = Scope.NONE;
     private boolean commitFindsDuplicates;
     /** The table into which the current statement inserts. Null if nothing is postponed. */
-    private KeySpaceTable table;
+    private Target table;
 
     private Command command;
     /** Identifies the current scope. Each scope has a new object. */
@@ -61,7 +97,9 @@ public final class InsertChecks {
     /** The committed values that were read for the current checks. Null otherwise. */
     private TreeMap<byte[], byte[]> known;
 
-    InsertChecks(SessionState state) {
+    InsertChecks(SessionTransaction state, KeyLocks locks, TakenSequenceValues given) {
+        this.locks = locks;
+        this.given = given;
         this.state = state;
     }
 
@@ -106,7 +144,7 @@ public final class InsertChecks {
     }
 
     /** Called at the beginning of each statement that inserts rows. */
-    void begins(SessionLocal session, KeySpaceTable target) {
+    void begins(SessionLocal session, Target target) {
         if (scope == Scope.NONE || table != null || target.physicalId() == 0) {
             return;
         }
@@ -124,7 +162,7 @@ public final class InsertChecks {
     }
 
     /** Called after the last row of a statement. */
-    void ends(SessionLocal session, KeySpaceTable target) {
+    void ends(SessionLocal session, Target target) {
         if (target != table) {
             return;
         }
@@ -163,14 +201,14 @@ public final class InsertChecks {
      * Returns whether the current statement can postpone checks for a table. A function in the statement can run other
      * statements, which cannot.
      */
-    private boolean postpones(SessionLocal session, KeySpaceTable target) {
+    private boolean postpones(SessionLocal session, Target target) {
         return table == target && command != null && session.getCurrentCommand() == command;
     }
 
     /** Postpones the check whether a key exists. Returns false if the caller must check immediately. */
     boolean postpones(
-            SessionLocal session, KeySpaceTable target, Unique index, Row row, KeyTransaction transaction, byte[] key) {
-        if (!postpones(session, target) || state.locks().hasFoundNewerRow() || transaction.buffers(key)) {
+            SessionLocal session, Target target, Unique index, Row row, KeyTransaction transaction, byte[] key) {
+        if (!postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
             return false;
         }
         pending.add(new Check(target, index, row, key));
@@ -178,7 +216,7 @@ public final class InsertChecks {
     }
 
     /** Postpones the check of a row's parents. Returns false if the caller must check immediately. */
-    boolean postponesReferences(SessionLocal session, KeySpaceTable target, Row row) {
+    boolean postponesReferences(SessionLocal session, Target target, Row row) {
         if (!postpones(session, target)) {
             return false;
         }
@@ -245,7 +283,7 @@ public final class InsertChecks {
                 if (check.key == null) {
                     checkParents(session, check, parents);
                 } else if (known.get(check.key) != null) {
-                    state.given().failsAt(check.table, check.row);
+                    given.failsAt(check.table.getColumns(), check.row);
                     throw check.index.duplicate(session, check.row, known.get(check.key));
                 }
             }
@@ -261,10 +299,10 @@ public final class InsertChecks {
         TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         TreeSet<byte[]> newKeys = new TreeSet<>(Arrays::compareUnsigned);
         // A batch that owns its transaction needs no locks: after a conflict it runs again row by row.
-        boolean locks = state.locksNewKeys() && !commitFindsDuplicates;
+        boolean locksKeys = state.locksNewKeys() && !commitFindsDuplicates;
         for (Check check : checks) {
             if (check.key != null) {
-                (locks ? newKeys : keys).add(check.key);
+                (locksKeys ? newKeys : keys).add(check.key);
             } else {
                 check.table.references().forEachParent(session, check.row, (parent, rowKey) -> {
                     if (rowKey != null && !transaction.buffers(rowKey)) {
@@ -281,7 +319,7 @@ public final class InsertChecks {
         }
         if (!newKeys.isEmpty()) {
             result.putAll(transaction
-                    .lockNew(new ArrayList<>(newKeys), state.locks().rowWaitMs())
+                    .lockNew(new ArrayList<>(newKeys), locks.rowWaitMs())
                     .existing());
         }
         return result;
@@ -299,7 +337,7 @@ public final class InsertChecks {
             try {
                 check.table.checkReferences(session, check.row);
             } catch (DbException e) {
-                state.given().failsAt(check.table, check.row);
+                given.failsAt(check.table.getColumns(), check.row);
                 throw e;
             }
             found.addAll(parents);

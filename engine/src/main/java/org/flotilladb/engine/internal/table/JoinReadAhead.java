@@ -50,11 +50,13 @@ final class JoinReadAhead {
 
     private final List<OuterRows> cursors = new ArrayList<>();
     private final boolean enabled;
+    private final InsertChecks checks;
     private int opened;
     private final Map<Index, Lookups> lookups = new IdentityHashMap<>();
 
     /** @param enabled false if the rows are in this process, where a look-up needs no request */
-    JoinReadAhead(boolean enabled) {
+    JoinReadAhead(boolean enabled, InsertChecks checks) {
+        this.checks = checks;
         this.enabled = enabled;
     }
 
@@ -80,7 +82,7 @@ final class JoinReadAhead {
     }
 
     /** The value of a row, or null if the row does not exist. */
-    byte[] get(SessionLocal session, KeySpaceTable table, Index index, KeyTransaction transaction, long number) {
+    byte[] get(SessionLocal session, TableRows table, Index index, KeyTransaction transaction, long number) {
         byte[] key = table.rowKey(number);
         // Under SERIALIZABLE, rows that the join does not use would cause conflicts.
         if (opened > 0
@@ -91,13 +93,13 @@ final class JoinReadAhead {
                 return known.values.get(number);
             }
         }
-        return table.state(session).checks().get(transaction, key);
+        return checks.get(transaction, key);
     }
 
     /** The look-ups in one table. Their rows are the outer rows of the next table in the join. */
     private final class Lookups implements OuterRows {
         private final SessionLocal session;
-        private final KeySpaceTable table;
+        private final TableRows table;
         private final Index index;
         /** The columns that contained the last number; null before the first one. */
         private Set<JoinColumn> candidates;
@@ -113,7 +115,7 @@ final class JoinReadAhead {
         private int outerColumn;
         private Long current;
 
-        Lookups(SessionLocal session, KeySpaceTable table, Index index) {
+        Lookups(SessionLocal session, TableRows table, Index index) {
             this.session = session;
             this.table = table;
             this.index = index;

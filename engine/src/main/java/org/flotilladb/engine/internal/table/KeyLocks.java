@@ -2,13 +2,17 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.internal.catalog.TableLock;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
+import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
+import org.h2.table.Table;
 
 /**
  * Locks the keys that the statements of a session write. Remembers whether a lock has shown a row that is newer than
@@ -21,8 +25,9 @@ public final class KeyLocks {
     /** H2 collects the rows of an UPDATE or DELETE on the heap. The write buffer may need another third of it. */
     private static final long MAX_COLLECTED_BYTES = Runtime.getRuntime().maxMemory() / 5 * 2;
 
-    private final SessionState state;
-    private final List<KeySpaceTable> tables = new ArrayList<>();
+    private final SessionTransaction state;
+    private final Consumer<SessionLocal> wrote;
+    private final List<TableLock> tables = new ArrayList<>();
     private int rowWaitMs = -1;
     /**
      * Whether the statement has locked a row that is newer than its reads. The index entries of this row may be newer,
@@ -43,13 +48,24 @@ public final class KeyLocks {
     /** The row that was locked with its read, or null. */
     private Row lockedRow;
 
-    KeyLocks(SessionState state) {
+    /** @param wrote called after a lock, which belongs to the writes that a savepoint undoes */
+    KeyLocks(SessionTransaction state, Consumer<SessionLocal> wrote) {
+        this.wrote = wrote;
         this.state = state;
     }
 
     /** Returns whether statements lock rows before they write them: in transactions of several statements. */
     static boolean locksRows(SessionLocal session) {
         return !session.getAutoCommit();
+    }
+
+    /**
+     * H2 locks rows for a query only if the query is FOR UPDATE. NOWAIT and SKIP LOCKED need the locks also under
+     * autocommit.
+     */
+    static boolean isForUpdate(SessionLocal session) {
+        RunningCommand running = RunningCommand.of(session);
+        return running != null && running.statement().isQuery();
     }
 
     /**
@@ -80,7 +96,7 @@ public final class KeyLocks {
     }
 
     /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */
-    Row lockWithRead(SessionLocal session, KeySpaceTable table, long number) {
+    <T extends Table & TableRows> Row lockWithRead(SessionLocal session, T table, long number) {
         RunningCommand running = writesByKey ? RunningCommand.of(session) : null;
         boolean locks = running != null && locksNextRow(session) && running.isChanging(table);
         writesByKey = false;
@@ -92,7 +108,7 @@ public final class KeyLocks {
         if (found == null) {
             return null;
         }
-        state.wrote(session);
+        wrote.accept(session);
         if (found.isNewer()) {
             foundNewerRow();
         }
@@ -117,7 +133,7 @@ public final class KeyLocks {
 
     private void collect(SessionLocal session, Row row) {
         collectedBytes += row.getMemory();
-        if (collectedBytes > MAX_COLLECTED_BYTES && !KeySpaceTable.isForUpdate(session)) {
+        if (collectedBytes > MAX_COLLECTED_BYTES && !isForUpdate(session)) {
             throw new KeySpaceException(
                     KeySpaceException.Kind.TOO_LARGE,
                     "The statement changes more rows than fit the Java heap (-Xmx): it was stopped after "
@@ -188,13 +204,13 @@ public final class KeyLocks {
         }
     }
 
-    /** Returns the tables whose locks are released at the end of the transaction. */
-    List<KeySpaceTable> tables() {
+    /** Returns the locks of tables that are released at the end of the transaction. */
+    List<TableLock> tables() {
         return tables;
     }
 
     void releaseTables(SessionLocal session) {
-        List<KeySpaceTable> released = new ArrayList<>(tables);
+        List<TableLock> released = new ArrayList<>(tables);
         tables.clear();
         released.forEach(table -> table.release(session));
     }

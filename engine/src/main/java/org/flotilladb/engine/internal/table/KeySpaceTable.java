@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,6 @@ import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
-import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.Trigger;
@@ -47,7 +47,7 @@ import org.h2.value.TypeInfo;
  * key of a row ends with its number: the primary key if that is one whole number, otherwise a number from a counter. A
  * mirror has one object for each table, which all sessions of the mirror use. Safe for many threads.
  */
-public class KeySpaceTable extends TableBase implements StoredTable {
+public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.Target {
     private final MirrorContext mirror;
     private final Database h2;
     private final long physicalId;
@@ -86,7 +86,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         this.writer = new TableWriter(this, h2, data.tableEngineParams, statistics, references);
         this.locker = new TableLocker(this, mirror, h2, writer.job());
         this.rowSequences = mirror.rowSequences(this);
-        this.lobs = new RowLobs(this);
+        this.lobs = new RowLobs(this, mirror.lobs());
         rows = new RowIndex(this, getId());
         indexes.add(rows);
         this.plannerStatistics = new PlannerStatistics(statistics, columns);
@@ -133,6 +133,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         return prefix;
     }
 
+    @Override
     public byte[] rowKey(long number) {
         return new KeyBytes(rowsPrefix).addSigned(number).toBytes();
     }
@@ -145,6 +146,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         return rows;
     }
 
+    @Override
     public TypeInfo[] types() {
         TypeInfo[] known = types;
         if (known == null) {
@@ -157,11 +159,13 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         return known;
     }
 
+    @Override
     public Row decode(SessionLocal session, long number, byte[] value) {
         return new StoredRow(number, value, types(), session, mirror.lobs());
     }
 
-    KeyTransaction transaction(SessionLocal session) {
+    @Override
+    public KeyTransaction transaction(SessionLocal session) {
         try {
             KeyTransaction transaction = mirror.state(session).transaction(session, this);
             ReadExplanations.note(this, prefix, transaction);
@@ -230,31 +234,36 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         }
     }
 
-    /** Lets H2 check the foreign keys of an inserted row. */
-    void checkReferences(SessionLocal session, Row row) {
+    @Override
+    public void checkReferences(SessionLocal session, Row row) {
         RunningCommand.seeingAllWrites(session, () -> {
             super.fireAfterRow(session, null, row, false);
             return true;
         });
     }
 
-    ForeignKeyLocks references() {
+    @Override
+    public InsertChecks.Parents references() {
         return references;
     }
 
     @Override
     public void removeRow(SessionLocal session, Row row) {
-        writer.remove(session, row);
+        Row present = asWritten(session, row);
+        if (present != null) {
+            writer.remove(session, present);
+        }
     }
 
     @Override
     public void updateRow(SessionLocal session, Row oldRow, Row newRow) {
+        checkNotWritten(session, oldRow);
         writer.update(session, oldRow, newRow);
     }
 
     @Override
     public void updateRows(SessionLocal session, LocalResult pairs, Runnable checkCanceled) {
-        writer.updateAll(session, pairs, checkCanceled);
+        writer.updateAll(session, pairs, checkCanceled, oldRow -> checkNotWritten(session, oldRow));
     }
 
     /** @param timeoutMillis -1: the timeout of the session; -2: skip the row if it is locked */
@@ -263,9 +272,8 @@ public class KeySpaceTable extends TableBase implements StoredTable {
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
-            if (!state(session).locks().needsLock(session, row) && !isForUpdate(session)) {
-                // The statement itself may have deleted a row that it still sees.
-                return readsUpTo(session, transaction) >= 0 && transaction.get(key) == null ? null : row;
+            if (!state(session).locks().needsLock(session, row) && !KeyLocks.isForUpdate(session)) {
+                return asWritten(session, row);
             }
             if (KeyLocks.locksRows(session)) {
                 state(session).reliesOnRows(session, this);
@@ -292,12 +300,29 @@ public class KeySpaceTable extends TableBase implements StoredTable {
     }
 
     /**
-     * H2 locks rows for a query only if the query is FOR UPDATE. NOWAIT and SKIP LOCKED need the locks also under
-     * autocommit.
+     * A statement does not see its own writes, nor those of its triggers and cascades. Returns what these have made of a row that it has
+     * read: the same object if it is unchanged, null if it is deleted.
      */
-    static boolean isForUpdate(SessionLocal session) {
-        RunningCommand running = RunningCommand.of(session);
-        return running != null && running.statement().isQuery();
+    private Row asWritten(SessionLocal session, Row row) {
+        KeyTransaction transaction = transaction(session);
+        byte[] key = readsUpTo(session, transaction) < 0 ? null : rowKey(row.getKey());
+        if (key == null || !transaction.buffers(key)) {
+            return row;
+        }
+        byte[] value = transaction.get(key);
+        Row written = value == null ? null : decode(session, row.getKey(), value);
+        return written != null && written.hasSameValues(row) ? row : written;
+    }
+
+    /** H2 computes all new rows before it writes one. An update would undo what a trigger or function has written in between. */
+    private void checkNotWritten(SessionLocal session, Row oldRow) {
+        if (asWritten(session, oldRow) != oldRow) {
+            throw DbException.convert(new SQLException(
+                    "A trigger or function has changed a row of " + qualifiedName()
+                            + " that the statement updates too: change"
+                            + " such rows in an AFTER trigger, or in another statement.",
+                    "27000"));
+        }
     }
 
     @Override
@@ -334,7 +359,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
     }
 
     /** Returns the LOBs of the rows. */
-    RowLobs lobs() {
+    public RowLobs lobs() {
         return lobs;
     }
 
@@ -481,7 +506,7 @@ public class KeySpaceTable extends TableBase implements StoredTable {
     }
 
     /** Returns the session that holds the exclusive lock, or null. */
-    SessionLocal exclusiveSession() {
+    protected SessionLocal exclusiveSession() {
         return locker.exclusiveSession();
     }
 
@@ -502,11 +527,6 @@ public class KeySpaceTable extends TableBase implements StoredTable {
     public void removeTrigger(TriggerObject trigger) {
         fenceForDefiner();
         super.removeTrigger(trigger);
-    }
-
-    /** Releases the lock of a session whose transaction has ended. */
-    void release(SessionLocal session) {
-        locker.release(session);
     }
 
     @Override

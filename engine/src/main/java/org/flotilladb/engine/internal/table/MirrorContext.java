@@ -6,26 +6,27 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlObserver;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
+import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
-import org.h2.schema.Sequence;
+import org.h2.table.Table;
 
 /**
  * What the tables and sessions of one mirror share: the H2 database, the version of the catalog, the gate for DDL
  * statements, and the state of each session. The abstract methods connect them with the packages above. Safe for many
  * threads.
  */
-public abstract class MirrorContext {
+public abstract class MirrorContext implements SessionMirror {
     private final MirrorVersion catalogVersion;
     private final TableResources tableResources;
     private final LobStorage lobs;
@@ -37,10 +38,10 @@ public abstract class MirrorContext {
 
     private final AtomicInteger userSessions = new AtomicInteger();
     private final DdlGate gate = new DdlGate();
-    private final TextIndexes textIndexes = new TextIndexes(this);
+    private final TextIndexes textIndexes;
     private volatile Database database;
     private volatile TransactionEndHook anchor;
-    private volatile KeySpaceTable catalogTable;
+    private volatile Supplier<SessionLocal> definer = () -> null;
     private volatile UserCode userCode;
     private volatile DdlObserver observer = DdlObserver.NONE;
 
@@ -51,6 +52,7 @@ public abstract class MirrorContext {
         this.catalogVersion = catalogVersion;
         this.tableResources = tableResources;
         this.lobs = lobs;
+        this.textIndexes = new TextIndexes(catalogVersion);
     }
 
     // ---- implemented by the mirror ----------------------------------------------------------------------------------
@@ -58,24 +60,8 @@ public abstract class MirrorContext {
     /** Returns a session of H2 that belongs to the mirror and to no user. */
     public abstract SessionLocal keeper();
 
-    /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
-    public abstract void publish();
-
-    /**
-     * Called before the commit of a transaction that has changed the catalog. If the new catalog would not load, rolls the
-     * transaction back and throws a {@code KeySpaceException}.
-     */
-    public abstract void catalogCommits(KeyTransaction transaction);
-
     /** Creates the connection of a table with the sequences of its columns. */
-    public abstract RowSequences rowSequences(KeySpaceTable table);
-
-    /**
-     * Sets a sequence back to {@code from} if it is still at {@code to}.
-     *
-     * @return false if the values are lost
-     */
-    public abstract boolean takeBackValues(Sequence sequence, long from, long to);
+    public abstract RowSequences rowSequences(Table table);
 
     // ---- the catalog ------------------------------------------------------------------------------------------------
 
@@ -124,14 +110,14 @@ public abstract class MirrorContext {
         database = h2;
     }
 
-    public void setCatalogTable(KeySpaceTable table) {
-        catalogTable = table;
+    /** @param holder returns the session that has locked the catalog table exclusively, or null */
+    public void setDefiner(Supplier<SessionLocal> holder) {
+        definer = holder;
     }
 
     /** Returns the session that changes the catalog of this mirror now, or null. */
     SessionLocal definer() {
-        KeySpaceTable table = catalogTable;
-        return table == null ? null : table.exclusiveSession();
+        return definer.get();
     }
 
     DdlObserver observer() {
@@ -169,8 +155,8 @@ public abstract class MirrorContext {
         return gate;
     }
 
-    /** Returns the table that calls a session at the end of its transaction. */
-    TransactionEndHook anchor() {
+    @Override
+    public Table anchor() {
         TransactionEndHook known = anchor;
         if (known == null) {
             synchronized (this) {
@@ -183,7 +169,8 @@ public abstract class MirrorContext {
                     data.columns = new ArrayList<>();
                     data.temporary = true;
                     data.globalTemporary = true;
-                    known = new TransactionEndHook(data, this);
+                    known = new TransactionEndHook(
+                            data, session -> state(session).transactionEnds(session));
                     anchor = known;
                 }
             }
@@ -193,7 +180,11 @@ public abstract class MirrorContext {
 
     public SessionState state(SessionLocal session) {
         SessionState state = states.get(session);
-        return state != null ? state : states.computeIfAbsent(session, s -> new SessionState(this, marks()));
+        return state != null
+                ? state
+                : states.computeIfAbsent(
+                        session,
+                        s -> new SessionState(this, catalogVersion, marks(), new TableNumbers(tableResources)));
     }
 
     /** Makes H2 evaluate all rows of the session's queries itself. */

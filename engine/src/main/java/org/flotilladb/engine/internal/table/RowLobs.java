@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.lob.StoredLob;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
+import org.h2.index.Index;
 import org.h2.result.Row;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
@@ -20,10 +21,12 @@ import org.h2.value.ValueLob;
  * others. Each of those belongs to one row: a copy of the row gets copies of its LOBs. Safe for many threads.
  */
 public final class RowLobs {
-    private final KeySpaceTable table;
+    private final TableRows table;
+    private final LobStorage storage;
     private volatile int[] columns;
 
-    public RowLobs(KeySpaceTable table) {
+    RowLobs(TableRows table, LobStorage storage) {
+        this.storage = storage;
         this.table = table;
     }
 
@@ -38,10 +41,6 @@ public final class RowLobs {
             columns = known;
         }
         return known;
-    }
-
-    private LobStorage storage() {
-        return table.mirror().lobs();
     }
 
     /** Called before a row is written under a new key. Stores its large LOBs. */
@@ -61,7 +60,7 @@ public final class RowLobs {
             for (int column : columns()) {
                 StoredLob lob = LobStorage.stored(oldRow.getValue(column));
                 if (lob != null && !lob.equals(LobStorage.stored(newRow.getValue(column)))) {
-                    storage().drop(table.transaction(session), lob);
+                    storage.drop(table.transaction(session), lob);
                 }
             }
         }
@@ -71,8 +70,7 @@ public final class RowLobs {
         store(
                 oldRow,
                 row,
-                value ->
-                        storage().write(table.transaction(session), table.physicalId(), value, session::checkCanceled));
+                value -> storage.write(table.transaction(session), table.physicalId(), value, session::checkCanceled));
     }
 
     /** Like {@link #insert}, for a job that writes in transactions of its own. */
@@ -104,7 +102,7 @@ public final class RowLobs {
     /** Called before a row is deleted. */
     void remove(SessionLocal session, Row row) {
         if (columns().length > 0) {
-            remove(storage(), table.transaction(session), row);
+            remove(storage, table.transaction(session), row);
         }
     }
 
@@ -122,7 +120,7 @@ public final class RowLobs {
     }
 
     /** Called before all rows are deleted one by one. */
-    void removeAll(SessionLocal session, RowIndex rows) {
+    void removeAll(SessionLocal session, Index rows) {
         if (columns().length == 0) {
             return;
         }
@@ -135,7 +133,7 @@ public final class RowLobs {
     /** Called when all keys of the table are dropped. */
     void dropAll(SessionLocal session) {
         if (columns().length > 0) {
-            storage().dropTable(table.transaction(session), table.physicalId());
+            storage.dropTable(table.transaction(session), table.physicalId());
         }
     }
 

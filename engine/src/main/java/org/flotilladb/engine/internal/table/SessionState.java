@@ -1,25 +1,29 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
+import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
+import org.h2.table.Table;
 
 /** The transaction of one session of H2, with what the tables keep for its statements. Used by the thread of the session. */
 public final class SessionState extends SessionTransaction {
-    private final MirrorContext mirror;
-    private final KeyLocks locks = new KeyLocks(this);
-    private final InsertChecks checks = new InsertChecks(this);
+    private final SessionMirror mirror;
+    private final KeyLocks locks = new KeyLocks(this, this::wrote);
+    private final InsertChecks checks;
     private final TakenSequenceValues given;
     final JoinReadAhead joinReads;
 
-    SessionState(MirrorContext mirror, SavepointPositions marks) {
-        super(mirror.catalogVersion(), marks, new TableNumbers(mirror.tableResources()));
+    SessionState(SessionMirror mirror, MirrorVersion catalog, SavepointPositions marks, TableNumbers numbers) {
+        super(catalog, marks, numbers);
         this.mirror = mirror;
-        this.joinReads = new JoinReadAhead(!mirror.keySpace().isOfThisProcess());
         this.given = new TakenSequenceValues(mirror);
+        this.checks = new InsertChecks(this, locks, given);
+        this.joinReads = new JoinReadAhead(!catalog.keySpace().isOfThisProcess(), checks);
     }
 
     /** Returns the sequence values that the current statement has taken. */
@@ -56,7 +60,7 @@ public final class SessionState extends SessionTransaction {
     }
 
     /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */
-    void writes(SessionLocal session, KeySpaceTable table) {
+    <T extends Table & StoredTable> void writes(SessionLocal session, T table) {
         writesBegin(session, table);
         RunningCommand running = RunningCommand.of(session);
         if (running != null) {

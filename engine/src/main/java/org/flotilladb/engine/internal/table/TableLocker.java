@@ -81,7 +81,7 @@ final class TableLocker {
         boolean yields = !exclusive && !state.hasWrites();
         boolean waits = !exclusive && (lock.heldExclusively() || (yields && lock.isClaimed()));
         if (lock.acquire(session, exclusive, yields, table, exclusive ? state.mayStepAside() : null)) {
-            state.locks().tables().add(table);
+            state.locks().tables().add(lock);
             try {
                 // The lock is released at the end of the transaction, so there must be one.
                 table.transaction(session);
@@ -148,10 +148,6 @@ final class TableLocker {
                     ? ddl.waitForJob(job)
                     : SqlErrorConverter.convert(DdlStatement.blockedBy(job));
         }
-    }
-
-    void release(SessionLocal session) {
-        lock.release(session);
     }
 
     /** Returns the session that holds the exclusive lock, or null. */

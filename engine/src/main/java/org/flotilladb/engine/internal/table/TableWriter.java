@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
@@ -132,10 +133,11 @@ final class TableWriter {
      *
      * @param pairs each old row, followed by its new row
      */
-    void updateAll(SessionLocal session, LocalResult pairs, Runnable checkCanceled) {
+    void updateAll(SessionLocal session, LocalResult pairs, Runnable checkCanceled, Consumer<Row> checkOldRow) {
         while (pairs.next()) {
             checkCanceled.run();
             Row oldRow = pairs.currentRowForTable();
+            checkOldRow.accept(oldRow);
             pairs.next();
             Row newRow = withKey(pairs.currentRowForTable(), oldRow);
             write(session, () -> {

@@ -17,10 +17,10 @@ public final class TakenSequenceValues {
     /** The position of the sequence before the first value and after the last one. */
     private record Range(Sequence sequence, long from, long to) {}
 
-    private final MirrorContext mirror;
+    private final SessionMirror mirror;
     private final List<Range> ranges = new ArrayList<>(1);
 
-    TakenSequenceValues(MirrorContext mirror) {
+    TakenSequenceValues(SessionMirror mirror) {
         this.mirror = mirror;
     }
 
@@ -53,8 +53,8 @@ public final class TakenSequenceValues {
     }
 
     /** Returns the values for the rows after the one that fails. H2 would not have taken them. */
-    void failsAt(KeySpaceTable table, Row row) {
-        for (Column column : table.getColumns()) {
+    void failsAt(Column[] columns, Row row) {
+        for (Column column : columns) {
             Sequence identity = column.getSequence();
             Value value = identity == null ? null : row.getValue(column.getColumnId());
             if (value == null || value == ValueNull.INSTANCE) {

@@ -1,21 +1,16 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.TextOrder;
 import org.flotilladb.engine.internal.codec.TextOrderRecord;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.h2.engine.SessionLocal;
-import org.h2.index.Index;
-import org.h2.result.Row;
 import org.h2.value.CompareMode;
 
 /**
@@ -27,9 +22,8 @@ import org.h2.value.CompareMode;
  * <p>Databases without a collation have the same order in all processes, and need no checks. Safe for many threads.
  */
 public final class TextIndexes {
-    private static final int VERIFIED_TOGETHER = 512;
 
-    private final MirrorContext mirror;
+    private final MirrorVersion mirror;
     private boolean loaded;
     private CompareMode mode;
     /** The order of texts in this process. Null without a collation. */
@@ -39,34 +33,21 @@ public final class TextIndexes {
 
     private volatile boolean usable;
 
-    TextIndexes(MirrorContext mirror) {
+    TextIndexes(MirrorVersion mirror) {
         this.mirror = mirror;
-    }
-
-    /** Returns all such indexes of a session's mirror. */
-    public static List<EntryIndex> of(SessionLocal session) {
-        List<EntryIndex> found = new ArrayList<>();
-        for (KeySpaceTable table : KeySpaceTable.all(session)) {
-            for (Index index : table.getIndexes()) {
-                if (index instanceof EntryIndex entries && entries.ordersTexts()) {
-                    found.add(entries);
-                }
-            }
-        }
-        return found;
     }
 
     /**
      * Called when H2 creates the object of such an index.
      *
-     * @param isNew whether the index itself is new. The caller has then locked the catalog
+     * @param isFirst whether the index itself is new, and the only one. The caller has then locked the catalog
      * @return the generation, which is a part of the keys of all entries
      */
-    synchronized long open(CompareMode present, boolean isNew) {
+    synchronized long open(CompareMode present, BooleanSupplier isFirst) {
         if (!loaded || !present.equals(mode)) {
             load(present);
         }
-        if (isNew && order != null && of(mirror.keeper()).isEmpty()) {
+        if (order != null && isFirst.getAsBoolean()) {
             // No index is left that has the recorded order.
             TextOrderRecord own = ownRules(generation(), Set.of());
             mirror.transactions().run(recorder -> {
@@ -135,19 +116,12 @@ public final class TextIndexes {
      * Checks a database of an earlier version, which has indexes but no record. This process can use the indexes if it
      * encodes the same key for each entry. Called when the mirror is opened.
      */
-    public synchronized void verify(SessionLocal session) {
+    public synchronized void verify(Predicate<KeyTransaction> entriesFit) {
         if (!loaded || usable || rules != null) {
             return;
         }
-        KeyTransaction reader = mirror.transactions().reader();
-        try {
-            for (EntryIndex index : of(session)) {
-                if (!fits(session, reader, index)) {
-                    return;
-                }
-            }
-        } finally {
-            reader.rollback();
+        if (!mirror.transactions().read(entriesFit::test)) {
+            return;
         }
         TextOrderRecord own = ownRules(0, Set.of());
         mirror.transactions().run(recorder -> {
@@ -157,34 +131,5 @@ public final class TextIndexes {
             return 0;
         });
         load(mode);
-    }
-
-    private static boolean fits(SessionLocal session, KeyTransaction reader, EntryIndex index) {
-        KeySpaceTable table = (KeySpaceTable) index.getTable();
-        KeyCursor entries = reader.scan(index.prefix(), KeyBytes.after(index.prefix()), false, 0);
-        List<byte[]> keys = new ArrayList<>();
-        List<byte[]> rowKeys = new ArrayList<>();
-        boolean more = true;
-        while (more) {
-            more = entries.next();
-            if (more) {
-                keys.add(entries.key());
-                rowKeys.add(table.rowKey(KeyBytes.signedAt(entries.value(), 0)));
-            }
-            if (!more || keys.size() == VERIFIED_TOGETHER) {
-                List<byte[]> rows = reader.getAll(rowKeys);
-                for (int i = 0; i < rows.size(); i++) {
-                    if (rows.get(i) != null) {
-                        Row row = table.decode(session, table.rowNumber(rowKeys.get(i)), rows.get(i));
-                        if (!Arrays.equals(index.entryKey(index.prefix(), session, row), keys.get(i))) {
-                            return false;
-                        }
-                    }
-                }
-                keys.clear();
-                rowKeys.clear();
-            }
-        }
-        return true;
     }
 }

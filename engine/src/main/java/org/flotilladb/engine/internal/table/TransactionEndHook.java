@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
@@ -17,16 +18,16 @@ import org.h2.table.TableType;
  * The table belongs to no schema and has no rows. Used by the threads of the sessions.
  */
 final class TransactionEndHook extends TableBase {
-    private final MirrorContext mirror;
+    private final Consumer<SessionLocal> onEnd;
 
-    TransactionEndHook(CreateTableData data, MirrorContext mirror) {
+    TransactionEndHook(CreateTableData data, Consumer<SessionLocal> onEnd) {
         super(data);
-        this.mirror = mirror;
+        this.onEnd = onEnd;
     }
 
     @Override
     public void unlock(SessionLocal session) {
-        mirror.state(session).transactionEnds(session);
+        onEnd.accept(session);
     }
 
     private static RuntimeException never() {

@@ -1,0 +1,27 @@
+package org.flotilladb.engine.internal.table;
+
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.schema.Sequence;
+import org.h2.table.Table;
+
+/** What the transaction of a session needs from its mirror. Safe for many threads. */
+public interface SessionMirror {
+    /** Returns the table that calls a session at the end of its transaction. */
+    Table anchor();
+
+    /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
+    void publish();
+
+    /**
+     * Called before the commit of a transaction that has changed the catalog. If the new catalog would not load, rolls the
+     * transaction back and throws a {@code KeySpaceException}.
+     */
+    void catalogCommits(KeyTransaction transaction);
+
+    /**
+     * Sets a sequence back to {@code from} if it is still at {@code to}.
+     *
+     * @return false if the values are lost
+     */
+    boolean takeBackValues(Sequence sequence, long from, long to);
+}

@@ -1,0 +1,19 @@
+package org.flotilladb.engine.internal.table;
+
+import org.flotilladb.engine.internal.txn.StoredTable;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.SessionLocal;
+import org.h2.result.Row;
+import org.h2.value.TypeInfo;
+
+/** The keys and values of a table's rows, for the classes that read or lock rows without its indexes. Safe for many threads. */
+public interface TableRows extends StoredTable {
+    byte[] rowKey(long number);
+
+    TypeInfo[] types();
+
+    Row decode(SessionLocal session, long number, byte[] value);
+
+    /** Returns the session's transaction, ready for reads of this table. */
+    KeyTransaction transaction(SessionLocal session);
+}
