@@ -11,8 +11,8 @@ import org.flotilladb.region.client.routing.RegionClient;
  * Thread-safe.
  */
 final class LockHeartbeater {
-    /** Heartbeats per time to live: two of them may be lost. */
-    private static final int HEARTBEATS_PER_TTL = 3;
+    /** Heartbeats per time to live: a pause of the process may last for most of it. */
+    private static final int HEARTBEATS_PER_TTL = 5;
 
     private final RegionClient client;
     private final ConcurrentSkipListMap<Long, TransactionLocks> open = new ConcurrentSkipListMap<>();

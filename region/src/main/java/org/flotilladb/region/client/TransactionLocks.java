@@ -18,6 +18,7 @@ import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.region.client.buffer.InsertLocks;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.lock.LockErrors;
@@ -56,6 +57,11 @@ final class TransactionLocks {
 
     /** Whether the client sends heartbeats for these locks. */
     private boolean hasHeartbeats;
+
+    /** Whether the transaction was large at its last heartbeat. */
+    private volatile boolean isLarge;
+
+    private int largeBeats;
 
     /**
      * One call of {@link #lock} or {@link #lockNew}. It requests its keys in parts, each from one Region. The first
@@ -313,7 +319,7 @@ final class TransactionLocks {
         return LockKeysRequest.newBuilder()
                 .setPrimary(ProtoBytes.wrap(primary))
                 .setStartTs(transaction.startTs())
-                .setTtlMs(client.settings().lockTtlMs());
+                .setTtlMs(client.settings().lockTtlMs(isLarge));
     }
 
     private CompletableFuture<Void> onResponse(
@@ -471,6 +477,11 @@ final class TransactionLocks {
     void sendHeartbeats() {
         List<byte[]> held;
         synchronized (transaction) {
+            boolean wasLarge = isLarge;
+            isLarge = buffer.isLarge();
+            if (wasLarge && isLarge && ++largeBeats % ClientSettings.LARGE_TTL_FACTOR != 0) {
+                return;
+            }
             held = buffer.lockedKeys();
         }
         client.group(held, key -> key, client.router().deadlineNs())

@@ -18,6 +18,9 @@ import org.flotilladb.region.client.common.ProtoBytes;
  * by leaders are separate, because they remain held after a rollback. Not thread-safe, except where stated.
  */
 public final class WriteBuffer {
+    private static final int LARGE_KEYS = 10_000;
+    private static final long LARGE_BYTES = 4 << 20;
+
     /** The memory of a write besides its key and value: the record header, the index entry, and unused space. */
     private static final int WRITE_OVERHEAD_BYTES = 40;
 
@@ -78,6 +81,11 @@ public final class WriteBuffer {
     /** The approximate number of written and locked keys; a key that is both may count twice. */
     public int size() {
         return order.size() + held.size();
+    }
+
+    /** Whether the transaction has so many keys or bytes that its locks need a longer time to live. */
+    public boolean isLarge() {
+        return size() > LARGE_KEYS || bytes > LARGE_BYTES;
     }
 
     /** The buffered change of a key, or null. */

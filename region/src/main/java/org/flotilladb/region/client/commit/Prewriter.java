@@ -33,6 +33,7 @@ final class Prewriter {
     /** Start timestamps of lock owners that were found alive. */
     private final ConcurrentSkipListSet<Long> liveOwners = new ConcurrentSkipListSet<>();
 
+    private final boolean isLarge;
     private final long locksUntilNs;
     private volatile long deadlineNs;
     private volatile boolean maybeExecuted;
@@ -53,6 +54,7 @@ final class Prewriter {
         this.resolver = resolver;
         this.transaction = transaction;
         this.primary = choosePrimary();
+        this.isLarge = transaction.buffer().isLarge();
         this.deadlineNs = client.router().deadlineNs();
         this.locksUntilNs = client.nowNs() + lockWaitMs * 1_000_000L;
     }
@@ -135,7 +137,7 @@ final class Prewriter {
     /** The time to live of a lock counts from the start of the transaction, which may be long ago. */
     long ttlMs() {
         return (client.nowNs() - transaction.startedNs()) / 1_000_000L
-                + client.settings().lockTtlMs();
+                + client.settings().lockTtlMs(isLarge);
     }
 
     /** Prewrites all keys. Completes when no request is in progress, also after a failure. */

@@ -15,10 +15,19 @@ public record ClientSettings(
         List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs, boolean asyncCommit) {
     private static final long OPERATION_TIMEOUT_MS = 20_000;
     private static final long REQUEST_TIMEOUT_MS = 3000;
-    private static final long LOCK_TTL_MS = 6000;
+
+    /** Below the default LOCK_TIMEOUT, so that a statement outlasts the locks of a dead client. */
+    private static final long LOCK_TTL_MS = 1500;
+
+    /** The locks of a large transaction last so many times longer, because its heartbeats are expensive and wait behind its writes. */
+    public static final int LARGE_TTL_FACTOR = 4;
 
     public ClientSettings(List<String> addresses, long operationTimeoutMs, long requestTimeoutMs, long lockTtlMs) {
         this(addresses, operationTimeoutMs, requestTimeoutMs, lockTtlMs, true);
+    }
+
+    public long lockTtlMs(boolean isLarge) {
+        return isLarge ? lockTtlMs * LARGE_TTL_FACTOR : lockTtlMs;
     }
 
     public ClientSettings withAsyncCommit(boolean enabled) {
