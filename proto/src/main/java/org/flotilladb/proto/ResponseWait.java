@@ -1,10 +1,12 @@
 package org.flotilladb.proto;
 
+import java.lang.ref.WeakReference;
 import java.util.concurrent.CompletableFuture;
 
 /** Lets a thread that is about to wait for a response read the connection itself, if its transport offers this. */
 public final class ResponseWait {
-    private static final ThreadLocal<Reader> OFFERED = new ThreadLocal<>();
+    /** Weak, because the thread may outlive the classes of the reader. */
+    private static final ThreadLocal<WeakReference<Reader>> OFFERED = new ThreadLocal<>();
 
     /** Reads responses on the calling thread. */
     public interface Reader {
@@ -16,12 +18,13 @@ public final class ResponseWait {
 
     /** Called by a transport on the thread that sends a request. */
     public static void offer(Reader reader) {
-        OFFERED.set(reader);
+        OFFERED.set(new WeakReference<>(reader));
     }
 
     /** Accepts the offer of the last request, if there is one. Afterwards the caller waits for the future as usual. */
     public static void begin(CompletableFuture<?> future) {
-        Reader reader = future.isDone() ? null : OFFERED.get();
+        WeakReference<Reader> offered = future.isDone() ? null : OFFERED.get();
+        Reader reader = offered == null ? null : offered.get();
         if (reader != null) {
             OFFERED.set(null);
             reader.readUntil(future);

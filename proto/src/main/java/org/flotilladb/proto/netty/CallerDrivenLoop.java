@@ -5,6 +5,7 @@ import io.netty.channel.nio.NioIoHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.proto.Headroom;
 import org.flotilladb.proto.ResponseWait;
 
 /**
@@ -55,9 +56,10 @@ final class CallerDrivenLoop extends SingleThreadIoEventLoop implements Response
         Thread caller = Thread.currentThread();
         // A virtual thread would block its carrier in the selector.
         boolean isVirtual = caller.getClass().getName().endsWith("VirtualThread");
+        boolean mayBorrow = !isVirtual && Headroom.LOOP.isAvailable();
         ResponseWait.offer(this);
         synchronized (lock) {
-            soleRequests = caller == lastCaller && !isVirtual ? Math.min(soleRequests + 1, SOLE_REQUESTS) : 0;
+            soleRequests = caller == lastCaller && mayBorrow ? Math.min(soleRequests + 1, SOLE_REQUESTS) : 0;
             lastCaller = caller;
             return tryBorrow();
         }

@@ -5,11 +5,28 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.HashedWheelTimer;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.internal.InternalThreadLocalMap;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.proto.CallerThread;
 
 /** The event loops and the timer of one process or node. All are daemon threads. */
 public final class NettyThreads implements AutoCloseable {
     private static final long TICK_MS = 20;
+
+    static {
+        CallerThread.register(new CallerThread.TransportState() {
+            @Override
+            public boolean isPresent() {
+                return InternalThreadLocalMap.getIfSet() != null;
+            }
+
+            @Override
+            public void remove() {
+                FastThreadLocal.removeAll();
+            }
+        });
+    }
 
     private final EventLoopGroup group;
     private final HashedWheelTimer timer;

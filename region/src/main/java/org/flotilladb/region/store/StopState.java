@@ -54,7 +54,7 @@ final class StopState {
     private static void attempt(Runnable step) {
         try {
             step.run();
-        } catch (RuntimeException | VirtualMachineError e) {
+        } catch (RuntimeException | Error e) {
             // The first failure is the one that the Store reports.
         }
     }

@@ -570,6 +570,13 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         });
     }
 
+    /** Stops the Store after an Error in one of its background tasks, unless the task has only lacked memory. */
+    public void taskFailed(Error error) {
+        if (!(error instanceof OutOfMemoryError)) {
+            loop.submit(() -> stop.fail(new IllegalStateException("the Store cannot continue after " + error, error)));
+        }
+    }
+
     /** Stops the Store. Pending commands get the error "unknown outcome". The caller closes the two databases. */
     @Override
     public void close() {

@@ -174,6 +174,9 @@ final class EmbeddedDatabase {
     /** @throws StorageException if a Store belongs to another database, or if the Stores are no majority */
     KeySpace start() {
         checkNotEmptied();
+        for (ThreadScheduler each : List.of(background, syncs)) {
+            each.onError(error -> stores.values().forEach(store -> store.taskFailed(error)));
+        }
         stores.values().forEach(Store::start);
         for (Store store : stores.values()) {
             if (store.failure() instanceof StorageException refused

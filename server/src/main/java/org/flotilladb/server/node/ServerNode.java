@@ -199,6 +199,8 @@ public final class ServerNode implements AutoCloseable {
                     this::clusterKnown,
                     cause -> fatal.accept("The node stops: " + cause.getMessage()));
             keep(store::closeAndWait);
+            background.onError(store::taskFailed);
+            syncs.onError(store::taskFailed);
             policy.serves(store);
             keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests(true)));
             store.start();

@@ -3,6 +3,7 @@ package org.flotilladb.region.runtime.system;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.flotilladb.region.runtime.Scheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +16,8 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
 
     private final ScheduledThreadPoolExecutor pool;
 
+    private volatile Consumer<Error> onError = error -> {};
+
     public ThreadScheduler(String name, int threads) {
         pool = new ScheduledThreadPoolExecutor(threads, task -> {
             Thread thread = new Thread(task, name);
@@ -24,6 +27,11 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         pool.setRemoveOnCancelPolicy(true);
         pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         pool.setRejectedExecutionHandler((task, executor) -> LOG.debug("Dropping a task: {} is closed", name));
+    }
+
+    /** Sets who ends the calls that wait for a task after an Error. Without this they would wait for ever. */
+    public void onError(Consumer<Error> listener) {
+        onError = listener;
     }
 
     @Override
@@ -37,12 +45,15 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         return () -> future.cancel(false);
     }
 
-    private static Runnable guarded(Runnable task) {
+    private Runnable guarded(Runnable task) {
         return () -> {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
                 LOG.error("Scheduled task failed", e);
+                if (e instanceof Error error) {
+                    onError.accept(error);
+                }
             }
         };
     }

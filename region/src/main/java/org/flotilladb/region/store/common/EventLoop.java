@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.flotilladb.proto.Headroom;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
@@ -14,7 +15,8 @@ import org.flotilladb.region.runtime.StorageException;
 /**
  * Runs inputs in batches, each followed by a round. A submitting thread may run the loop itself when it is free, so
  * that an embedded commit needs no thread switch; inputs that arrive in the meantime go to the scheduler. A submitter
- * is blocked for one batch, one round and one task of {@link #leaveToCaller} at most. The loop never runs recursively.
+ * is blocked for one batch, one round and one task of {@link #leaveToCaller} at most. The loop never runs recursively, nor
+ * on a thread without {@link Headroom}.
  */
 public final class EventLoop {
     private static final int MAX_BATCH = 4096;
@@ -92,7 +94,7 @@ public final class EventLoop {
     }
 
     private void submit(Runnable input, boolean takesTask) {
-        if (callerRuns && !excludesCallers && !DELIVERS.get()[0] && acquire()) {
+        if (callerRuns && !excludesCallers && !DELIVERS.get()[0] && Headroom.LOOP.isAvailable() && acquire()) {
             runAsCaller(input, takesTask);
             return;
         }
@@ -104,8 +106,8 @@ public final class EventLoop {
     }
 
     private void enqueue(Runnable input) {
-        queued.incrementAndGet();
         queue.add(input);
+        queued.incrementAndGet();
     }
 
     /** Most rounds take a few microseconds. To wait for such a round is cheaper than two thread switches. */
@@ -160,7 +162,7 @@ public final class EventLoop {
                 wake();
             }
             // The lost response may be that of the caller, which would otherwise wait for it without a timeout.
-            if (failure instanceof VirtualMachineError error) {
+            if (failure instanceof Error error) {
                 throw error;
             }
             throw (RuntimeException) failure;
@@ -177,7 +179,7 @@ public final class EventLoop {
             for (Response each = first; each != null; each = each.next) {
                 try {
                     each.send.run();
-                } catch (RuntimeException | VirtualMachineError e) {
+                } catch (RuntimeException | Error e) {
                     failure = failure == null ? e : failure;
                 }
             }
@@ -222,13 +224,20 @@ public final class EventLoop {
 
     private void wake() {
         if (!closed && woken.compareAndSet(false, true)) {
-            scheduler.execute(this::drain);
+            try {
+                scheduler.execute(this::drain);
+            } catch (Error e) {
+                // The next input must try again.
+                woken.set(false);
+                throw e;
+            }
         }
     }
 
     private void drain() {
         woken.set(false);
         while (!queue.isEmpty()) {
+            Headroom.awaitHeap();
             if (!runner.compareAndSet(null, Thread.currentThread())) {
                 return;
             }
@@ -259,13 +268,13 @@ public final class EventLoop {
                 // An unexpected exception may leave state half changed: the Store must stop.
                 failed.accept(e);
                 throw e;
-            } catch (VirtualMachineError e) {
+            } catch (Error e) {
                 throw stopped(e);
             }
         }
         try {
             round.run();
-        } catch (VirtualMachineError e) {
+        } catch (Error e) {
             throw stopped(e);
         }
     }
@@ -274,7 +283,7 @@ public final class EventLoop {
      * Handles errors such as OutOfMemoryError. They may occur anywhere and leave state half changed, so the Store must
      * stop.
      */
-    private VirtualMachineError stopped(VirtualMachineError e) {
+    private Error stopped(Error e) {
         RuntimeException cause = NO_MEMORY;
         try {
             cause = new IllegalStateException("the Store cannot continue after " + e, e);
