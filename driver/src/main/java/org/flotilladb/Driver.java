@@ -13,7 +13,7 @@ import org.flotilladb.driver.jdbc.DriverVersion;
 public final class Driver implements java.sql.Driver {
     static {
         try {
-            DriverManager.registerDriver(new Driver());
+            DriverManager.registerDriver(new Driver(), DatabaseAccess::driverDeregistered);
         } catch (SQLException e) {
             throw new ExceptionInInitializerError(e);
         }

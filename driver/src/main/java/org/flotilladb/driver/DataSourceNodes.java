@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.TreeSet;
+import org.flotilladb.proto.CallerThread;
 
 /**
  * The nodes in this process that a DataSource uses. A node stops when its last DataSource is closed. Safe for use by
@@ -35,6 +36,8 @@ public final class DataSourceNodes implements AutoCloseable {
             ended = Set.copyOf(directories);
             directories.clear();
         }
-        ended.forEach(OpenNodes::endUse);
+        try (CallerThread caller = CallerThread.enter()) {
+            ended.forEach(OpenNodes::endUse);
+        }
     }
 }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Properties;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.proto.CallerThread;
 import org.flotilladb.proto.netty.ClientSecurity;
 
 /**
@@ -40,6 +41,13 @@ public final class DatabaseAccess {
             nodes.begin(parsed.path());
         }
         return OpenDatabases.connect(parsed, loginTimeoutSeconds);
+    }
+
+    /** Ends all that outlives its connections. A container deregisters the drivers of an application that it has stopped. */
+    public static void driverDeregistered() {
+        try (CallerThread caller = CallerThread.enter()) {
+            OpenDatabases.endUnused();
+        }
     }
 
     /** Whether the URL begins with {@code jdbc:flotilla:}. It may still be invalid. */

@@ -23,6 +23,9 @@ public interface EmbeddedNode extends AutoCloseable {
      */
     String failure();
 
+    /** Transfers the leadership of its Regions to other nodes, and gives up its leases. Its clients continue to work. */
+    void handOver();
+
     /** Stops the node. Committed data are on disk. */
     @Override
     void close();

@@ -7,18 +7,15 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
 import org.flotilladb.driver.jdbc.TimerThread;
-import org.flotilladb.driver.keyspace.BlockingCalls;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.SqlDatabase;
@@ -28,6 +25,7 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.proto.CallerThread;
 
 /**
  * The open databases of this process. Connections with the same URL share a database. It closes with its last
@@ -38,11 +36,7 @@ final class OpenDatabases {
     private static final int MAX_LISTED = 10;
 
     private static final Map<String, Open> OPEN = new HashMap<>();
-    /**
-     * Closes the databases when the process ends. Null while none is open, because the hook would prevent the garbage
-     * collection of an application's classes.
-     */
-    private static Thread shutdownHook;
+    private static final ProcessEnd PROCESS_END = new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll);
 
     private static boolean ended;
     private static final String LOCK_TIMED_OUT = "HYT00";
@@ -65,7 +59,11 @@ final class OpenDatabases {
 
         private SqlDatabase database;
         private long closeDelaySeconds;
-        private boolean closeOnExit = true;
+        /** Whether the database closes with its last connection whatever its delay, because the driver was deregistered. */
+        private volatile boolean endsUnused;
+
+        /** The thread that opens the database now, or null. */
+        private volatile Thread opener;
         /** Increases when the last connection closes, so that only the newest timer closes the database. */
         private long idleCount;
 
@@ -79,8 +77,11 @@ final class OpenDatabases {
 
     /** @param loginTimeoutSeconds the longest time to wait for a cluster; 0: the default */
     static Connection connect(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
-        Connection connection =
-                url.kind() == JdbcUrl.Kind.NODE ? connectToNode(url) : connect(url, loginTimeoutSeconds, () -> {});
+        Connection connection;
+        try (CallerThread caller = CallerThread.enter()) {
+            connection =
+                    url.kind() == JdbcUrl.Kind.NODE ? connectToNode(url) : connect(url, loginTimeoutSeconds, () -> {});
+        }
         String init = url.text(UrlSetting.INIT);
         if (!init.isBlank()) {
             try (Statement statement = connection.createStatement()) {
@@ -137,8 +138,12 @@ final class OpenDatabases {
                     installShutdownHook();
                     // Other processes rely on a node, so the node and its databases stay open without connections.
                     open.closeDelaySeconds = url.kind() == JdbcUrl.Kind.NODE ? -1 : 0;
-                    open.closeOnExit = true;
-                    olderDatabasesWarning = open(open, url, loginTimeoutSeconds);
+                    open.opener = Thread.currentThread();
+                    try {
+                        olderDatabasesWarning = open(open, url, loginTimeoutSeconds);
+                    } finally {
+                        open.opener = null;
+                    }
                 } else if (url.kind() == JdbcUrl.Kind.NODE) {
                     OpenNodes.check(url);
                 }
@@ -150,9 +155,6 @@ final class OpenDatabases {
                 // These settings apply only after a successful login.
                 if (url.settings().containsKey(UrlSetting.DB_CLOSE_DELAY)) {
                     open.closeDelaySeconds = url.number(UrlSetting.DB_CLOSE_DELAY);
-                }
-                if (url.settings().containsKey(UrlSetting.DB_CLOSE_ON_EXIT)) {
-                    open.closeOnExit = url.flag(UrlSetting.DB_CLOSE_ON_EXIT);
                 }
             }
             connected = true;
@@ -189,21 +191,13 @@ final class OpenDatabases {
         }
     }
 
-    /** Installs the shutdown hook that closes the databases. Throws if the process is ending. */
+    /** Makes sure that the databases are closed when the process ends. Throws if that has happened. */
     static void installShutdownHook() throws SQLException {
         synchronized (OPEN) {
-            if (shutdownHook == null && !ended) {
-                Thread hook = new Thread(OpenDatabases::closeAll, "flotilla-shutdown");
-                try {
-                    Runtime.getRuntime().addShutdownHook(hook);
-                    shutdownHook = hook;
-                } catch (IllegalStateException e) {
-                    ended = true;
-                }
-            }
             if (ended) {
                 throw new SQLException("The process is ending and opens no databases.", "08001");
             }
+            PROCESS_END.watch();
         }
     }
 
@@ -216,13 +210,8 @@ final class OpenDatabases {
 
     /** Removes the shutdown hook if nothing is open. The caller holds the lock of the map. */
     private static void removeShutdownHookIfUnused() {
-        if (OPEN.isEmpty() && !OpenNodes.anyRuns() && shutdownHook != null) {
-            try {
-                Runtime.getRuntime().removeShutdownHook(shutdownHook);
-                shutdownHook = null;
-            } catch (IllegalStateException e) {
-                // The process is ending, and the hook runs.
-            }
+        if (OPEN.isEmpty() && !OpenNodes.anyRuns()) {
+            PROCESS_END.unwatch();
         }
     }
 
@@ -273,6 +262,9 @@ final class OpenDatabases {
             long allTransactionsBytes =
                     Math.max(transactionBytes, Runtime.getRuntime().maxMemory() / 2);
             regions.client().memory().limit(transactionBytes, allTransactionsBytes);
+            if (url.flag(UrlSetting.SEQUENCE_BLOCKS)) {
+                regions.takeSequenceBlocks();
+            }
         }
         String olderDatabasesWarning;
         try {
@@ -396,7 +388,7 @@ final class OpenDatabases {
             }
             followCatalog(open);
             long idle = ++open.idleCount;
-            if (open.database == null || open.closeDelaySeconds == 0) {
+            if (open.database == null || open.closeDelaySeconds == 0 || open.endsUnused) {
                 closeIfUnused(open);
             } else if (open.closeDelaySeconds > 0) {
                 TimerThread.after(TimeUnit.SECONDS.toMillis(open.closeDelaySeconds), () -> {
@@ -466,23 +458,34 @@ final class OpenDatabases {
             ended = true;
             all = new ArrayList<>(OPEN.values());
         }
-        boolean closed = true;
-        Set<Path> needed = new HashSet<>();
         for (Open open : all) {
+            Thread opener = open.opener;
+            if (opener != null) {
+                // It may wait for a cluster.
+                opener.interrupt();
+            }
             synchronized (open) {
-                closed &= open.closeOnExit;
-                if (!open.closeOnExit && open.node != null) {
-                    needed.add(open.node);
-                }
-                if (open.closeOnExit) {
-                    close(open);
+                close(open);
+            }
+        }
+        OpenNodes.stopAll();
+    }
+
+    /** Closes the databases and nodes that have no connections, and the others with their last one. */
+    static void endUnused() {
+        List<Open> all;
+        synchronized (OPEN) {
+            all = List.copyOf(OPEN.values());
+        }
+        for (Open open : all) {
+            open.endsUnused = true;
+            if (open.opener == null) {
+                synchronized (open) {
+                    closeIfUnused(open);
                 }
             }
         }
-        OpenNodes.stopAll(needed);
-        if (closed) {
-            BlockingCalls.endAtShutdown();
-        }
+        OpenNodes.endUnused();
     }
 
     /** Returns the key space of an open database for its counters, or null. */

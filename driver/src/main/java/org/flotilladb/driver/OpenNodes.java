@@ -2,17 +2,16 @@ package org.flotilladb.driver;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /**
  * The nodes that run in this process, one for each directory. Other processes rely on a node, so it does not stop with
- * its last connection. It stops when all DataSources that used it are closed, or when the process ends. Safe for use by
+ * its last connection. It stops when all DataSources that used it are closed, when the driver is deregistered, or when the
+ * process ends. Safe for use by
  * many threads.
  */
 final class OpenNodes {
@@ -38,8 +37,8 @@ final class OpenNodes {
         private boolean started;
 
         private boolean stopping;
-        /** Guarded by the lock of this object, which is held while the node starts. */
-        private EmbeddedNode node;
+        /** Written under the lock of this object, which is held while the node starts. */
+        private volatile EmbeddedNode node;
         /**
          * The settings of the last start. They are kept after a failure, because the URL that restarts the node may
          * omit some. Guarded by the lock of this object.
@@ -200,16 +199,33 @@ final class OpenNodes {
         }
     }
 
-    /** Stops all nodes at the end of the process, except those in the given directories. */
-    static void stopAll(Set<Path> except) {
-        List<Running> all = new ArrayList<>();
+    private static List<Running> all() {
         synchronized (RUNNING) {
-            RUNNING.forEach((directory, running) -> {
-                if (!except.contains(directory)) {
-                    all.add(running);
-                }
-            });
+            return List.copyOf(RUNNING.values());
         }
-        all.forEach(OpenNodes::stop);
+    }
+
+    /** Called when the process begins to end. Other nodes then do not depend on the time that its shutdown takes. */
+    static void handOverAll() {
+        for (Running running : all()) {
+            EmbeddedNode node = running.node;
+            if (node != null) {
+                node.handOver();
+            }
+        }
+    }
+
+    static void stopAll() {
+        all().forEach(OpenNodes::stop);
+    }
+
+    /** Stops each node as soon as it is unused, as if a DataSource had used it. */
+    static void endUnused() {
+        List<Path> directories;
+        synchronized (RUNNING) {
+            RUNNING.values().forEach(running -> running.endsUnused = true);
+            directories = List.copyOf(RUNNING.keySet());
+        }
+        directories.forEach(OpenNodes::stopIfUnused);
     }
 }

@@ -35,7 +35,7 @@ enum UrlSetting {
             Type.NUMBER,
             "0",
             "Seconds that a database stays open after its last connection; -1: until the process ends"),
-    DB_CLOSE_ON_EXIT(Scope.OPEN, Type.FLAG, "TRUE", "Close the database when the JVM shuts down"),
+    DB_CLOSE_ON_EXIT(Scope.OPEN, Type.FLAG, "TRUE", "No effect: a database closes after the shutdown hooks"),
     OPERATION_TIMEOUT_MS(
             Scope.CLUSTER,
             Type.NUMBER,
@@ -63,6 +63,12 @@ enum UrlSetting {
             "0",
             "Memory in bytes for the uncommitted rows of a transaction; 0: a third of the heap. The first"
                     + " connection sets it"),
+    SEQUENCE_BLOCKS(
+            Scope.CLIENT,
+            Type.FLAG,
+            "FALSE",
+            "Take the values of sequences in blocks, which saves a request but does not keep"
+                    + " their order across processes. The first connection sets it"),
     DATABASE(Scope.NODE_CONNECTION, Type.TEXT, "main", "The name of the database"),
     LISTEN(Scope.NODE, Type.TEXT, "127.0.0.1:7411", "Address at which the node listens, host:port"),
     ADVERTISE(Scope.NODE, Type.TEXT, "", "Address at which other nodes reach this node, if it differs from LISTEN"),

@@ -51,7 +51,7 @@ public interface SqlSession extends AutoCloseable {
      * @param items runs all executions; may be called more than once
      * @return empty if the caller must run the executions one by one
      */
-    <T> Optional<T> executeTogether(String sql, SqlWork<T> items) throws SQLException;
+    <T> Optional<T> executeTogether(String sql, int count, SqlWork<T> items) throws SQLException;
 
     /** H2's present connection, for calls that run no statement (metadata, warnings, creation of LOBs). */
     Connection connection() throws SQLException;

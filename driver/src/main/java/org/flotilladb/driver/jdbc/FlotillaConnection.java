@@ -31,6 +31,7 @@ import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.CallerThread;
 import org.h2.message.DbException;
 
 /**
@@ -98,7 +99,7 @@ public final class FlotillaConnection implements Connection {
     <T> T execute(Object by, String sql, int timeoutSeconds, SqlSession.SqlWork<T> work) throws SQLException {
         SqlSession open = session();
         return statements.run(
-                by, timeoutSeconds, networkTimeoutMs, this::networkTimedOut, () -> open.execute(sql, work));
+                by, timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, () -> open.execute(sql, work));
     }
 
     /** Runs work that prepares a statement. */
@@ -108,11 +109,15 @@ public final class FlotillaConnection implements Connection {
     }
 
     /** Runs many executions of a statement together. Returns empty if they must run one by one. */
-    <T> Optional<T> executeTogether(Object by, String sql, int timeoutSeconds, SqlSession.SqlWork<T> items)
+    <T> Optional<T> executeTogether(Object by, String sql, int count, int timeoutSeconds, SqlSession.SqlWork<T> items)
             throws SQLException {
         SqlSession open = session();
         return statements.run(
-                by, timeoutSeconds, networkTimeoutMs, this::networkTimedOut, () -> open.executeTogether(sql, items));
+                by,
+                timeoutSeconds * 1000L,
+                networkTimeoutMs,
+                this::networkTimedOut,
+                () -> open.executeTogether(sql, count, items));
     }
 
     /** Runs an operation that is no statement of the user, with the network timeout. */
@@ -327,8 +332,10 @@ public final class FlotillaConnection implements Connection {
 
     @Override
     public void close() throws SQLException {
-        if (closed.compareAndSet(false, true)) {
-            end();
+        try (CallerThread caller = CallerThread.enter()) {
+            if (closed.compareAndSet(false, true)) {
+                end();
+            }
         }
     }
 
@@ -347,7 +354,7 @@ public final class FlotillaConnection implements Connection {
             return false;
         }
         try {
-            return statements.run(null, timeoutSeconds, networkTimeoutMs, this::networkTimedOut, () -> {
+            return statements.check(timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, () -> {
                 validation.run();
                 return session.connection().isValid(timeoutSeconds);
             });

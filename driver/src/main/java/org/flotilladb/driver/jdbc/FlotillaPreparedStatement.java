@@ -214,7 +214,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
 
     private Optional<long[]> executeTogether(List<Object[]> rows, GeneratedKeys keys) throws SQLException {
         int before = keys.size();
-        Optional<long[]> counts = runTogether(sql, h2 -> {
+        Optional<long[]> counts = runTogether(sql, rows.size(), h2 -> {
             keys.truncate(before);
             long[] updated = new long[rows.size()];
             for (int i = 0; i < updated.length; i++) {

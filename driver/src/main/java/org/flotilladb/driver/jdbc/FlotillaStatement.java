@@ -117,8 +117,8 @@ class FlotillaStatement implements Statement {
     }
 
     /** Runs many executions of a checked text together. Returns empty if they must run one by one. */
-    final <T> Optional<T> runTogether(String sql, Work<T> items) throws SQLException {
-        return connection.executeTogether(this, sql, queryTimeoutSeconds, h2 -> items.run(on(h2)));
+    final <T> Optional<T> runTogether(String sql, int count, Work<T> items) throws SQLException {
+        return connection.executeTogether(this, sql, count, queryTimeoutSeconds, h2 -> items.run(on(h2)));
     }
 
     /** Runs an operation of a result set of this statement with the timeout of the statement. */

@@ -8,6 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.flotilladb.driver.keyspace.CancellableWait;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.proto.CallerThread;
 import org.h2.engine.Session;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
@@ -44,22 +45,21 @@ final class StatementExecutor {
      * Waits for the current operation and then runs this one.
      *
      * @param by identifies the operation for {@link #cancel}; null if it cannot be cancelled
-     * @param timeoutSeconds the time after which the operation is cancelled; 0: never
+     * @param timeoutMs the time after which the operation is cancelled; 0: never
      * @param networkTimeoutMs the time after which {@code onBreak} is called; 0: never
      */
-    <T> T run(Object by, int timeoutSeconds, int networkTimeoutMs, Runnable onBreak, Work<T> work) throws SQLException {
+    <T> T run(Object by, long timeoutMs, int networkTimeoutMs, Runnable onBreak, Work<T> work) throws SQLException {
+        CallerThread caller = CallerThread.enter();
         lock.lock();
-        try {
+        try (caller) {
             synchronized (state) {
                 // This happens before {@code owner} is set, because enter() clears earlier cancellations.
                 waitGuard.enter();
                 owner = by == null ? this : by;
                 cancelled = false;
             }
-            Future<?> limit = timeoutSeconds == 0
-                    ? null
-                    : TimerThread.after(
-                            TimeUnit.SECONDS.toMillis(timeoutSeconds), () -> cancel(by == null ? this : by));
+            Future<?> limit =
+                    timeoutMs == 0 ? null : TimerThread.after(timeoutMs, () -> cancel(by == null ? this : by));
             Future<?> networkLimit = networkTimeoutMs == 0 ? null : TimerThread.after(networkTimeoutMs, onBreak);
             try {
                 return work.run();
@@ -75,6 +75,25 @@ final class StatementExecutor {
                 cancelTimer(networkLimit);
                 operationEnded();
             }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Like {@link #run} for a check, but the wait for the current operation counts too. Returns false if that has not ended in time. */
+    boolean check(long timeoutMs, int networkTimeoutMs, Runnable onBreak, Work<Boolean> work) throws SQLException {
+        long beganNs = System.nanoTime();
+        try {
+            if (!lock.tryLock() && !lock.tryLock(timeoutMs == 0 ? Long.MAX_VALUE : timeoutMs, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+        try {
+            long leftMs = Math.max(1, timeoutMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+            return run(null, timeoutMs == 0 ? 0 : leftMs, networkTimeoutMs, onBreak, work);
         } finally {
             lock.unlock();
         }

@@ -21,7 +21,8 @@ import org.h2.message.DbException;
  */
 public final class BlockingCalls {
     private static final long CHECK_INTERVAL_MS = 500;
-    private static volatile boolean ended;
+    /** The last Error that has ended a task of a client. */
+    private static volatile Error lastError;
 
     private BlockingCalls() {}
 
@@ -50,13 +51,13 @@ public final class BlockingCalls {
     private static <T> T await(CompletableFuture<T> response, boolean outcome) {
         try {
             CancellableWait guard = response.isDone() ? null : CancellableWait.current();
-            return guard == null ? awaitOrShutdown(response) : guard.await(response, outcome);
+            return guard == null ? awaitResponse(response, true) : guard.await(response, outcome);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof DbException cancelled) {
                 throw cancelled;
             }
             KeySpaceException converted = convert(e.getCause());
-            throw outcome && converted.getCause() instanceof OutOfMemoryError ? outOfMemory(converted) : converted;
+            throw outcome && converted.getCause() instanceof Error ? unknownOutcome(converted) : converted;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw outcome
@@ -65,43 +66,56 @@ public final class BlockingCalls {
                             "The thread was interrupted while it waited for a commit. The outcome is unknown.",
                             e)
                     : new KeySpaceException(
-                            KeySpaceException.Kind.UNAVAILABLE,
-                            "The thread was interrupted while it waited for the database: run the transaction again.",
+                            KeySpaceException.Kind.CANCELLED,
+                            "The statement was cancelled, because its thread was interrupted while it waited for the database.",
                             e);
         }
     }
 
-    /** The commit may have been sent, or even answered, before the heap was full. */
-    private static KeySpaceException outOfMemory(KeySpaceException cause) {
+    /** The commit may have been sent, or even answered, before the Error. */
+    private static KeySpaceException unknownOutcome(KeySpaceException cause) {
+        boolean isHeapFull = cause.getCause() instanceof OutOfMemoryError;
         return new KeySpaceException(
                 KeySpaceException.Kind.UNKNOWN_OUTCOME,
-                "The Java heap was full during the commit, so its outcome is unknown: check the data before you repeat the"
-                        + " transaction, and increase the heap (-Xmx).",
+                (isHeapFull ? "The Java heap was full" : cause.getMessage() + " has occurred")
+                        + " during the commit, so its outcome is unknown: check the data before you repeat the transaction"
+                        + (isHeapFull ? ", and increase the heap (-Xmx)." : "."),
                 cause);
     }
 
-    /**
-     * Called when the process ends and its databases are closed. Pending requests then receive no responses, so their
-     * waits end.
-     */
-    public static void endAtShutdown() {
-        ended = true;
+    /** Ends the present waits of this process after an Error in a task. It is unknown which of them needed the task. */
+    static void failWaiting(Error error) {
+        lastError = error;
     }
 
     /**
-     * Waits like {@link CompletableFuture#get()}, but not after the databases were closed by the end of the process.
-     * Otherwise the wait would block the shutdown.
+     * Waits like {@link CompletableFuture#get()}.
+     *
+     * @param isInterruptible false to continue after an interrupt, and to leave the flag set
      */
-    static <T> T awaitOrShutdown(CompletableFuture<T> response) throws ExecutionException, InterruptedException {
+    static <T> T awaitResponse(CompletableFuture<T> response, boolean isInterruptible)
+            throws ExecutionException, InterruptedException {
+        Error before = lastError;
+        boolean interrupted = false;
         ResponseWait.begin(response);
-        while (true) {
-            try {
-                return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
-            } catch (TimeoutException e) {
-                if (ended) {
-                    response.completeExceptionally(new ClientException(
-                            ClientException.Kind.CLOSED, "The process ends: its databases are closed."));
+        try {
+            while (true) {
+                try {
+                    return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException e) {
+                    if (lastError != before) {
+                        throw new ExecutionException(lastError);
+                    }
+                } catch (InterruptedException e) {
+                    if (isInterruptible) {
+                        throw e;
+                    }
+                    interrupted = true;
                 }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
             }
         }
     }

@@ -79,7 +79,7 @@ public final class CancellableWait {
             outcome = ofCommit;
         }
         try {
-            return BlockingCalls.awaitOrShutdown(copy);
+            return BlockingCalls.awaitResponse(copy, !ofCommit);
         } finally {
             synchronized (this) {
                 waiting = null;

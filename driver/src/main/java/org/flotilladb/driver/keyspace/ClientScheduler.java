@@ -29,8 +29,9 @@ public final class ClientScheduler implements Scheduler {
     private void run(Runnable task, int runsLeft) {
         try {
             task.run();
-        } catch (VirtualMachineError e) {
-            if (runsLeft <= 1) {
+        } catch (Error e) {
+            if (runsLeft <= 1 || !(e instanceof VirtualMachineError)) {
+                BlockingCalls.failWaiting(e);
                 throw e;
             }
             scheduler.schedule(PAUSE_NS, () -> run(task, runsLeft - 1));

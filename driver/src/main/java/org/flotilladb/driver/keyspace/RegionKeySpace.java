@@ -9,6 +9,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
@@ -37,6 +38,7 @@ public final class RegionKeySpace implements KeySpace {
     private final Runnable onClose;
     private final ClusterAdmin cluster;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean takesBlocks;
 
     /**
      * @param status returns the status of the nodes
@@ -104,6 +106,16 @@ public final class RegionKeySpace implements KeySpace {
     @Override
     public boolean isOfThisProcess() {
         return location == Location.MEMORY || location == Location.DIRECTORY;
+    }
+
+    /** Lets this process take the values of sequences in blocks. Called before a database is opened. */
+    public void takeSequenceBlocks() {
+        takesBlocks = true;
+    }
+
+    @Override
+    public SequenceAllocator sequenceAllocator() {
+        return takesBlocks || isOfThisProcess() ? null : new PlacementSequences(client.placement());
     }
 
     @Override

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.junit.jupiter.api.Test;
 
 class BlockingCallsTest {
@@ -16,6 +19,24 @@ class BlockingCallsTest {
     void outOfMemoryErrorLeavesOutcomeOfCommitUnknown() {
         KeySpaceException e = assertThrows(KeySpaceException.class, () -> BlockingCalls.awaitOutcome(exhausted));
         assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, e.kind());
+    }
+
+    @Test
+    void errorInTaskOfClientEndsWaitForCommit() {
+        FutureTask<Void> commit = new FutureTask<>(() -> BlockingCalls.awaitOutcome(new CompletableFuture<>()));
+        Thread thread = new Thread(commit);
+        thread.start();
+        while (thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+        try (ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
+            new ClientScheduler(scheduler).execute(() -> {
+                throw new NoSuchMethodError("in a test");
+            });
+            Throwable failure =
+                    assertThrows(ExecutionException.class, commit::get).getCause();
+            assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, ((KeySpaceException) failure).kind());
+        }
     }
 
     @Test

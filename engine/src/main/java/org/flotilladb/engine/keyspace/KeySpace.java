@@ -35,6 +35,11 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** Null if each process takes the values of sequences in blocks. */
+    default SequenceAllocator sequenceAllocator() {
+        return null;
+    }
+
     /** Whether the data are lost when the key space is closed. */
     default boolean isInMemory() {
         return false;

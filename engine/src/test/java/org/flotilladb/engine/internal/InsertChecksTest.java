@@ -127,7 +127,7 @@ public class InsertChecksTest {
     }
 
     private Optional<Integer> together(SqlSession session, String sql, int from, int to) throws SQLException {
-        return session.executeTogether(sql, h2 -> {
+        return session.executeTogether(sql, 1, h2 -> {
             try (PreparedStatement insert = h2.prepareStatement(sql)) {
                 for (int i = from; i < to; i++) {
                     insert.setInt(1, i);
@@ -180,7 +180,7 @@ public class InsertChecksTest {
                 "57014",
                 assertThrows(
                                 SQLException.class,
-                                () -> here.executeTogether(sql, h2 -> {
+                                () -> here.executeTogether(sql, 1, h2 -> {
                                     try (PreparedStatement insert = h2.prepareStatement(sql)) {
                                         insert.setInt(1, 7);
                                         insert.executeUpdate();
@@ -201,7 +201,7 @@ public class InsertChecksTest {
         here.setAutoCommit(false);
         assertThrows(
                 SQLException.class,
-                () -> here.executeTogether(sql, h2 -> {
+                () -> here.executeTogether(sql, 1, h2 -> {
                     try (PreparedStatement insert = h2.prepareStatement(sql)) {
                         for (int i : new int[] {2, 3, 1, 1}) {
                             insert.setInt(1, i);

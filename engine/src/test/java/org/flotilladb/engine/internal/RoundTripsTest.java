@@ -99,7 +99,7 @@ class RoundTripsTest {
 
     private Work batch(String sql, int from, Values values) {
         return () -> {
-            Optional<Integer> done = session.executeTogether(sql, h2 -> {
+            Optional<Integer> done = session.executeTogether(sql, 1, h2 -> {
                 try (PreparedStatement statement = h2.prepareStatement(sql)) {
                     for (int row = from; row < from + ROWS; row++) {
                         set(statement, values.of(row)).execute();

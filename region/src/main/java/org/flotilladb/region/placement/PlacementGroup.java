@@ -22,6 +22,7 @@ import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionHeartbeatRequest;
 import org.flotilladb.proto.RegionHeartbeatResponse;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.ConfState;
 import org.flotilladb.raft.Entry;
@@ -231,8 +232,8 @@ public final class PlacementGroup implements StateMachine {
     }
 
     /** Like {@link #tryTimestamp}, for a request. Returns null if the loop must handle it. */
-    public PlacementResponse tryTimestamps(int count) {
-        return timestamps.tryAnswer(count);
+    public PlacementResponse tryTimestamps(TimestampRequest request) {
+        return timestamps.tryAnswer(request);
     }
 
     /** The catalog epoch in the state that this peer has applied. */
@@ -503,7 +504,7 @@ public final class PlacementGroup implements StateMachine {
     private void handleAsLeader(
             PlacementRequest request, Consumer<PlacementResponse> response, Consumer<PlacementError> failed) {
         switch (request.getCommandCase()) {
-            case TIMESTAMP -> timestamps.handle(request.getTimestamp().getCount(), response);
+            case TIMESTAMP -> timestamps.handle(request.getTimestamp(), response);
             case ALLOCATE_IDS -> {
                 int count = Math.max(1, Math.min(request.getAllocateIds().getCount(), MAX_IDS));
                 ids.allocate(

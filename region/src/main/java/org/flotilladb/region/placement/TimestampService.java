@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
+import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.proto.TimestampResponse;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.LeaseClock.Lease;
@@ -26,10 +27,11 @@ final class TimestampService {
     private final BooleanSupplier mayPropose;
     private final TimestampOracle oracle;
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final SequenceRanges sequences = new SequenceRanges();
     private boolean extensionProposed;
     private Lease lease = Lease.NONE;
 
-    private record Waiting(int count, Consumer<PlacementResponse> response) {}
+    private record Waiting(TimestampRequest request, Consumer<PlacementResponse> response) {}
 
     /**
      * @param mayPropose whether this peer is the leader and has applied an entry of its term
@@ -57,14 +59,14 @@ final class TimestampService {
     }
 
     /** Like {@link #tryAllocate}, for a request. Returns null if the loop must handle it. Thread-safe. */
-    PlacementResponse tryAnswer(int wanted) {
-        int count = limited(wanted);
+    PlacementResponse tryAnswer(TimestampRequest request) {
+        int count = limited(request);
         long first = oracle.tryAllocate(count);
-        return first > 0 ? response(first, count) : null;
+        return first > 0 ? response(first, request) : null;
     }
 
-    private static int limited(int wanted) {
-        return Math.max(1, Math.min(wanted, MAX_AT_ONCE));
+    private static int limited(TimestampRequest request) {
+        return Math.max(1, Math.min(request.getCount(), MAX_AT_ONCE));
     }
 
     /** The current time as a timestamp. */
@@ -80,6 +82,7 @@ final class TimestampService {
     /** Starts a term of this leader, above the bound of its predecessors. */
     void lead(long committedBound) {
         extensionProposed = false;
+        sequences.clear();
         oracle.lead(committedBound);
         extendBound();
     }
@@ -128,11 +131,11 @@ final class TimestampService {
     }
 
     /** Allocates a range of timestamps. The response is sent immediately, or when the bound is extended. */
-    void handle(int wanted, Consumer<PlacementResponse> response) {
-        int count = limited(wanted);
+    void handle(TimestampRequest request, Consumer<PlacementResponse> response) {
+        int count = limited(request);
         long first = oracle.tryAllocate(count);
         if (first > 0) {
-            response.accept(response(first, count));
+            response.accept(response(first, request));
         } else if (waiting.size() >= MAX_WAITING) {
             PlacementErrors.refuse(response, PlacementErrors.notReady("too many requests wait for a timestamp"));
         } else if (!leases.holds(lease)) {
@@ -140,31 +143,33 @@ final class TimestampService {
                     response,
                     PlacementErrors.notReady("the leader of the Placement Driver has no valid lease at the moment"));
         } else {
-            waiting.add(new Waiting(count, response));
+            waiting.add(new Waiting(request, response));
             extendBound();
         }
     }
 
-    private PlacementResponse response(long first, int count) {
-        return PlacementResponse.newBuilder()
-                .setTimestamp(TimestampResponse.newBuilder()
-                        .setFirst(first)
-                        .setCount(count)
-                        .setCatalogEpoch(state.catalogEpoch())
-                        .setStoresVersion(state.stores().version())
-                        .setClusterVersion(state.clusterVersion()))
-                .build();
+    private PlacementResponse response(long first, TimestampRequest request) {
+        TimestampResponse.Builder response = TimestampResponse.newBuilder()
+                .setFirst(first)
+                .setCount(limited(request))
+                .setCatalogEpoch(state.catalogEpoch())
+                .setStoresVersion(state.stores().version())
+                .setClusterVersion(state.clusterVersion());
+        if (request.hasSequence()) {
+            response.setSequence(sequences.handle(request.getSequence(), first));
+        }
+        return PlacementResponse.newBuilder().setTimestamp(response).build();
     }
 
     private void completeWaiting() {
         while (!waiting.isEmpty()) {
             Waiting next = waiting.peek();
-            long first = oracle.tryAllocate(next.count);
+            long first = oracle.tryAllocate(limited(next.request));
             if (first <= 0) {
                 return;
             }
             waiting.poll();
-            next.response.accept(response(first, next.count));
+            next.response.accept(response(first, next.request));
         }
     }
 }

@@ -199,9 +199,7 @@ final class RequestDispatcher {
         // loop, which
         // stores the id.
         PlacementGroup group = request.hasTimestamp() && cluster.isKnown() ? placement.group() : null;
-        PlacementResponse timestamps = group == null
-                ? null
-                : group.tryTimestamps(request.getTimestamp().getCount());
+        PlacementResponse timestamps = group == null ? null : group.tryTimestamps(request.getTimestamp());
         if (timestamps != null) {
             answer.accept(timestamps);
             return;

@@ -186,10 +186,15 @@ final class ApplicationNode implements EmbeddedNode {
     }
 
     @Override
-    public void close() {
+    public void handOver() {
         if (!hasFailed()) {
             node.transferLeaders();
         }
+    }
+
+    @Override
+    public void close() {
+        handOver();
         stop();
     }
 

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.sql.SQLException;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import org.h2.api.DatabaseEventListener;
 import org.h2.api.ErrorCode;
@@ -25,7 +26,13 @@ public final class CommandListener implements DatabaseEventListener {
     private static final ThreadLocal<?> SESSION =
             (ThreadLocal<?>) H2Fields.SESSION_OF_THREAD.getStatic(SessionLocal.class);
 
+    private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
     private volatile boolean outOfMemory;
+
+    /** @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null */
+    public CommandListener(BiFunction<SessionLocal, Prepared, Runnable> beforeNested) {
+        this.beforeNested = beforeNested;
+    }
 
     /** H2 passes the same text object at the start and at the end of a command. */
     @Override
@@ -66,7 +73,7 @@ public final class CommandListener implements DatabaseEventListener {
         return outOfMemory;
     }
 
-    private static void starts(RunningCommand outer, String sql) {
+    private void starts(RunningCommand outer, String sql) {
         SessionLocal session = (SessionLocal) SESSION.get();
         Command command = session.getCurrentCommand();
         if (command == null || (outer != null && outer.command == command)) {
@@ -83,7 +90,7 @@ public final class CommandListener implements DatabaseEventListener {
             if (!session.isLazyQueryExecution() && QueryStreams.prepareInsert(insert)) {
                 session.setLazyQueryExecution(true);
                 running.streams = true;
-                running.onEnd = () -> session.setLazyQueryExecution(false);
+                running.alsoOnEnd(() -> session.setLazyQueryExecution(false));
             }
         } else if (running.statement() instanceof Select select) {
             sortLockedRows(select);
@@ -94,6 +101,9 @@ public final class CommandListener implements DatabaseEventListener {
             replace(running, session, () -> {
                 throw DbException.getUnsupportedException("DATABASE_EVENT_LISTENER; Flotilla needs its own listener");
             });
+        }
+        if (running.isNested()) {
+            running.alsoOnEnd(beforeNested.apply(session, running.statement()));
         }
     }
 
@@ -144,6 +154,6 @@ public final class CommandListener implements DatabaseEventListener {
         };
         replacement.setParameterList(original.getParameters());
         H2Fields.PREPARED.set(running.command, replacement);
-        running.onEnd = () -> H2Fields.PREPARED.set(running.command, original);
+        running.alsoOnEnd(() -> H2Fields.PREPARED.set(running.command, original));
     }
 }

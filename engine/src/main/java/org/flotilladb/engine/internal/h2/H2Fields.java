@@ -39,6 +39,7 @@ public enum H2Fields {
     COMPUTED_TEXT("statement"),
     SETTING_TYPE("type"),
     INSERT_QUERY("query"),
+    INSERT_ROWS("valuesExpressionList"),
     INSERT_IGNORES("ignore"),
     INSERT_UPDATES("duplicateKeyAssignmentMap"),
     WRITE_CONDITION("condition"),
@@ -59,6 +60,7 @@ public enum H2Fields {
     TABLE_NAME("tableName"),
     SEQUENCE_OPTIONS("options"),
     RESTART("restart"),
+    SEQUENCE_MARGIN("margin"),
     // Expressions.
     SEQUENCE("sequence"),
     IS_CURRENT_VALUE("current"),

@@ -37,7 +37,7 @@ public final class RunningCommand {
 
     final String sql;
     /** Undoes what {@link CommandListener} has changed for this execution, or null. */
-    Runnable onEnd;
+    private Runnable onEnd;
     /** Whether the engine, not the user, has switched on lazy execution for this statement. */
     boolean streams;
 
@@ -100,6 +100,17 @@ public final class RunningCommand {
         } finally {
             running.end();
         }
+    }
+
+    /** @param step may be null */
+    void alsoOnEnd(Runnable step) {
+        Runnable earlier = onEnd;
+        onEnd = earlier == null || step == null
+                ? (step == null ? earlier : step)
+                : () -> {
+                    earlier.run();
+                    step.run();
+                };
     }
 
     /** Removes this statement from the stack, and all above it whose end H2 has not reported. */

@@ -17,6 +17,7 @@ import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.RowSequences;
+import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.flotilladb.engine.internal.table.TextEntries;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.Database;
@@ -41,7 +42,8 @@ public final class CatalogMirror extends MirrorContext {
     private final FlotillaDatabase owner;
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
-    private final CommandListener commands = new CommandListener();
+    private final CommandListener commands = new CommandListener(
+            (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement));
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;
@@ -77,7 +79,7 @@ public final class CatalogMirror extends MirrorContext {
             owner.guard().install(mirror.database());
             mirror.textIndexes().verify(reader -> TextEntries.fit(mirror.keeperSession, reader));
             mirror.catalogVersion().checkUnchanged();
-            SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode());
+            SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode(), owner.orderedValues());
             sequences.loadAll(unusedValues);
             mirror.sequences = sequences;
             return mirror;
@@ -214,8 +216,8 @@ public final class CatalogMirror extends MirrorContext {
     }
 
     @Override
-    public boolean takeBackValues(Sequence sequence, long from, long to) {
-        return sequences.takeBack(sequence, from, to);
+    public boolean takeBackValues(Sequence sequence, long from, long to, TakenSequenceValues.Received received) {
+        return sequences.takeBack(sequence, from, to, received);
     }
 
     /** Called when a session of a user was closed or has moved to another mirror. */

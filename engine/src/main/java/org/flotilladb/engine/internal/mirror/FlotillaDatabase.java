@@ -20,6 +20,7 @@ import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.LobStorage;
+import org.flotilladb.engine.internal.sequence.OrderedValues;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -61,6 +62,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final FeatureGuard guard;
     private final LobStorage lobs;
     private final JobRegistry jobs;
+    private final OrderedValues orderedValues;
     /** The sequence values that retired mirrors have not used. The next mirror continues with them. */
     private final Map<Integer, SequenceBlock> unusedValues = new TreeMap<>();
 
@@ -102,6 +104,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
         this.settings = recordedSettings.completingKeyFormat(settings);
         this.tableResources = new TableResources(transactions, id, statistics.tables());
+        this.orderedValues = new OrderedValues(transactions, id);
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
         RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id));
         this.lobs = new LobStorage(
@@ -149,6 +152,10 @@ public final class FlotillaDatabase implements SqlDatabase {
     @Override
     public boolean isReplaced() {
         return replaced;
+    }
+
+    OrderedValues orderedValues() {
+        return orderedValues;
     }
 
     public AutonomousTransactions transactions() {
@@ -455,6 +462,7 @@ public final class FlotillaDatabase implements SqlDatabase {
                 last.sequences().returnAll();
             }
             last.close();
+            orderedValues.drainUsed();
         }
     }
 }

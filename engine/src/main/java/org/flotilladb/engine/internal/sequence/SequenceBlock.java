@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.h2.schema.Sequence;
 
@@ -23,6 +24,12 @@ public final class SequenceBlock {
     long end;
     /** Whether the end is outside the range of long. */
     boolean overflows;
+
+    /** Identifies the values at the allocator; 0 for values from the record. */
+    long ticket;
+
+    /** Whether the block is one value of a statement, for one exclusive turn. */
+    boolean isOfTurn;
 
     /** Creates an empty block. */
     SequenceBlock(Sequence sequence, long start, long generation) {
@@ -115,6 +122,13 @@ public final class SequenceBlock {
             sequence.modify(null, null, null, null, null, Sequence.Cycle.EXHAUSTED, cache);
         } else {
             sequence.modify(start, null, null, null, null, null, cache);
+        }
+    }
+
+    /** Saves the report of the block's values, which costs more than the insert of a row. */
+    void reportAfterEnd() {
+        synchronized (sequence) {
+            H2Fields.SEQUENCE_MARGIN.set(sequence, end);
         }
     }
 

@@ -13,11 +13,14 @@ import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.SequenceRequest;
+import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.table.MirrorContext;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
+import org.flotilladb.engine.internal.table.TakenSequenceValues.Received;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.command.Prepared;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 
@@ -42,13 +45,17 @@ public final class SequenceBlocks {
     private final SequenceRecords records;
     private final SequenceTurns turns;
     private final SequenceSizes sizes;
+    private final OrderedValues ordered;
+    private final StatementValues statementValues;
 
-    public SequenceBlocks(MirrorContext mirror, Set<Integer> usedByUserCode) {
+    public SequenceBlocks(MirrorContext mirror, Set<Integer> usedByUserCode, OrderedValues ordered) {
+        this.ordered = ordered;
         this.mirror = mirror;
         this.usedByUserCode = usedByUserCode;
         this.records = new SequenceRecords(mirror);
         this.turns = new SequenceTurns(mirror, this);
-        this.sizes = new SequenceSizes(mirror, turns, usedByUserCode);
+        this.sizes = new SequenceSizes(mirror, turns, usedByUserCode, ordered);
+        this.statementValues = new StatementValues(ordered, records, sizes.generations);
     }
 
     /** Returns the sequences of the mirror. */
@@ -92,9 +99,107 @@ public final class SequenceBlocks {
         return turns.take(session, sequences, values);
     }
 
+    /** Gives a statement of a function or trigger a turn at the sequences that it names, if they keep their order. Returns its end, or null. */
+    public Runnable nestedTurn(SessionLocal session, Prepared statement) {
+        SequenceRequest request = ordered.isAvailable() ? StatementAnalyzer.sequencesOf(session, statement) : null;
+        List<Sequence> named = request == null
+                ? List.of()
+                : request.sequences().stream()
+                        .filter(each -> isOrdered(session, each) || sizes.isScarce(each))
+                        .toList();
+        return named.isEmpty() ? null : turn(session, named, request.values())::close;
+    }
+
+    /** Called after each statement of a user. */
+    public void statementEnds(TakenSequenceValues statement) {
+        statement.setBatchItems(1);
+        if (!statement.received().isEmpty()) {
+            statement.received().forEach(statementValues::giveBack);
+        }
+    }
+
     /** See {@link SequenceTurns#awaitsOnlyValue}. */
     public boolean awaitsOnlyValue() {
         return turns.awaitsOnlyValue();
+    }
+
+    // ---- values of the allocator ------------------------------------------------------------------------------------
+
+    /** A DDL statement runs alone, and H2 takes the values for its rows without turns. */
+    private boolean isOrdered(SessionLocal session, Sequence sequence) {
+        return sizes.isOrdered(sequence)
+                && !exhausted(sequence)
+                && !mirror.state(session).pass().runsExclusively();
+    }
+
+    /** Requests a value before the thread waits for its exclusive turn, so that the requests of several threads overlap. */
+    void requestValue(SessionLocal session, Sequence sequence) {
+        if (isOrdered(session, sequence)) {
+            returnBlockOfRecord(sequence);
+            statementValues.receive(session, mirror.state(session).given(), sequence, null);
+        }
+    }
+
+    /** A DDL statement has left this block, or it is from the time before the cluster had an allocator. */
+    private synchronized void returnBlockOfRecord(Sequence sequence) {
+        SequenceBlock block = blocks.get(sequence.getId());
+        if (block != null && block.ticket == 0) {
+            turns.runIfFree(sequence.getId(), () -> {
+                returnUnused(sequence);
+                return true;
+            });
+        }
+    }
+
+    /**
+     * Makes the next value of the thread's statement the block of an exclusive turn. Returns false if there is no such value.
+     *
+     * @param isOnly whether the thread takes no further value in this turn, and may keep the turn until it ends
+     */
+    private boolean provideValue(SessionLocal session, Sequence sequence, boolean isOnly) {
+        SequenceBlock before = blocks.get(sequence.getId());
+        long at = sequence.getBaseValue();
+        if (before != null && before.isOfTurn && before.holds(at)) {
+            SequenceBlock.reportNext(sequence);
+            return true;
+        }
+        // An INSERT with an explicit value may have moved the sequence forward.
+        Long atLeast = before != null && before.isOfTurn && before.isBefore(at) ? at : null;
+        Received values = statementValues.receive(session, mirror.state(session).given(), sequence, atLeast);
+        if (values == null) {
+            return false;
+        }
+        SequenceBlock block = new SequenceBlock(sequence, values.next, values.generation);
+        values.next += sequence.getIncrement();
+        block.end = values.next;
+        block.isOfTurn = true;
+        begin(block);
+        if (isOnly) {
+            block.reportAfterEnd();
+        }
+        return true;
+    }
+
+    private void begin(SequenceBlock block) {
+        blocks.put(block.sequence.getId(), block);
+        positions.remove(block.sequence.getId());
+        block.moveTo();
+    }
+
+    /** Returns whether the turn had a value of its statement. The statement keeps it if H2 has not taken it. */
+    private synchronized boolean endValue(SessionLocal session, Sequence sequence) {
+        SequenceBlock block = blocks.get(sequence.getId());
+        if (block == null || !block.isOfTurn) {
+            return false;
+        }
+        Received values = mirror.state(session).given().received().get(sequence);
+        long at = sequence.getBaseValue();
+        if (values != null && at == block.start && values.next == block.end) {
+            values.next = at;
+        }
+        leave(sequence, at);
+        SequenceBlock.reportNext(sequence);
+        return true;
     }
 
     // ---- taking blocks ----------------------------------------------------------------------------------------------
@@ -172,11 +277,23 @@ public final class SequenceBlocks {
             state.wrote(session);
             return block;
         }
+        SequenceBlock allocated = isOrdered(session, sequence) ? statementValues.take(sequence, wanted, from) : null;
+        if (allocated != null) {
+            return allocated;
+        }
+        // The allocator must neither keep lower values than this block nor receive any before it is reserved.
+        boolean drains = sizes.isOrdered(sequence);
+        if (drains) {
+            ordered.drain(id);
+        }
         SequenceBlock[] taken = new SequenceBlock[1];
         mirror.transactions().run(own -> {
             taken[0] = next(session, sequence, from, wanted, own);
             return 0;
         });
+        if (drains) {
+            ordered.drain(id);
+        }
         return taken[0];
     }
 
@@ -203,12 +320,24 @@ public final class SequenceBlocks {
         return block;
     }
 
-    /** Takes a block if the thread's turn would not find enough values. */
-    synchronized void provide(SessionLocal session, Sequence sequence) {
+    /**
+     * Takes a block if the thread's turn would not find enough values.
+     *
+     * @param isOnly see {@link #provideValue}
+     */
+    synchronized void provide(SessionLocal session, Sequence sequence, boolean isOnly) {
         if (exhausted(sequence)) {
             return;
         }
+        boolean isOrdered = isOrdered(session, sequence);
+        if (isOrdered && turns.isExclusive(sequence.getId()) && provideValue(session, sequence, isOnly)) {
+            return;
+        }
         SequenceBlock block = blocks.get(sequence.getId());
+        if (block != null && isOrdered && (block.ticket == 0 || !ordered.isNewest(block))) {
+            begin(next(session, sequence, null));
+            return;
+        }
         if (block != null) {
             extend(session, block);
             return;
@@ -232,6 +361,8 @@ public final class SequenceBlocks {
         SequenceBlock next = next(session, sequence, block.isBefore(at) ? at : null);
         if (next.start == block.end && !block.overflows && block.holds(at) && !next.empty()) {
             block.end = next.end;
+            block.ticket = next.ticket;
+            block.isOfTurn = false;
             block.overflows = next.overflows;
             return;
         }
@@ -255,7 +386,12 @@ public final class SequenceBlocks {
             // The next turn takes a block.
             return;
         }
-        extend(session, block);
+        if (block.isOfTurn && !(turns.isExclusive(id) && (within || block.sequence.getBelongsToTable()))) {
+            throw takenMeanwhile(block.sequence);
+        }
+        if (!block.isOfTurn || !provideValue(turns.session(), block.sequence, false)) {
+            extend(session, block);
+        }
     }
 
     /**
@@ -279,11 +415,15 @@ public final class SequenceBlocks {
             next.moveTo();
         }
         if (!good) {
-            throw new KeySpaceException(
-                    KeySpaceException.Kind.CONFLICT,
-                    "another process has taken the next values of sequence " + sequence.getName()
-                            + " meanwhile: run the transaction again.");
+            throw takenMeanwhile(sequence);
         }
+    }
+
+    private static KeySpaceException takenMeanwhile(Sequence sequence) {
+        return new KeySpaceException(
+                KeySpaceException.Kind.CONFLICT,
+                "another process has taken the next values of sequence " + sequence.getName()
+                        + " meanwhile: run the transaction again.");
     }
 
     // ---- values that were not used ----------------------------------------------------------------------------------
@@ -295,6 +435,13 @@ public final class SequenceBlocks {
 
     /** Called at the end of an exclusive turn. */
     void exclusiveTurnEnds(SessionLocal session, Sequence sequence) {
+        if (endValue(session, sequence)) {
+            return;
+        }
+        if (ordered.isAvailable() && sizes.declaredCache(sequence) == 1 && mayReturnValues(session, sequence)) {
+            // A DDL statement takes a whole cache of H2, also of a sequence with few values.
+            returnUnused(sequence);
+        }
         if (sequence.getBelongsToTable() || SequenceSizes.isSmall(sequence) || !mayReturnValues(session, sequence)) {
             return;
         }
@@ -327,7 +474,7 @@ public final class SequenceBlocks {
                     && !exhausted(sequence)
                     && !creating.containsKey(sequence.getId())) {
                 if (block.holds(at)) {
-                    records.returnValues(sequence.getId(), at, block);
+                    returnValues(at, block);
                 }
                 leave(sequence, at);
                 SequenceBlock.reportNext(sequence);
@@ -342,7 +489,15 @@ public final class SequenceBlocks {
      * @param to the position of the sequence after the last one
      * @return false if the values are lost, because another session has taken values since, or a new block has begun
      */
-    public boolean takeBack(Sequence sequence, long from, long to) {
+    public boolean takeBack(Sequence sequence, long from, long to, Received received) {
+        if (received != null) {
+            boolean isPossible = received.next == to && !TakenSequenceValues.isAfter(sequence, received.first, from);
+            if (isPossible) {
+                received.next = from;
+                statementValues.giveBack(sequence, received);
+            }
+            return isPossible;
+        }
         return turns.runIfFree(sequence.getId(), () -> takeBackAlone(sequence, from, to));
     }
 
@@ -358,6 +513,16 @@ public final class SequenceBlocks {
             sequence.modify(from, null, null, null, null, null, SequenceBlock.validCacheSize(sequence));
         }
         return possible;
+    }
+
+    /** See {@link SequenceRecords#returnValues}. */
+    private boolean returnValues(long from, SequenceBlock block) {
+        if (block.ticket == 0) {
+            return !block.isOfTurn && records.returnValues(block.sequence.getId(), from, block);
+        }
+        // The response may be lost, so the values are gone in any case.
+        block.ticket = ordered.giveBack(block.sequence.getId(), block.ticket, from);
+        return true;
     }
 
     private void leave(Sequence sequence, long at) {
@@ -384,7 +549,7 @@ public final class SequenceBlocks {
         long end = BigInteger.valueOf(at)
                 .add(kept.multiply(BigInteger.valueOf(sequence.getIncrement())))
                 .longValueExact();
-        boolean returned = records.returnValues(id, end, block);
+        boolean returned = returnValues(end, block);
         if (kept.signum() == 0) {
             leave(sequence, at);
         } else if (returned) {
@@ -401,11 +566,14 @@ public final class SequenceBlocks {
      * All values that are taken after this call are higher.
      */
     public void showPositions(SessionLocal session) {
+        if (ordered.isAvailable()) {
+            records.sequences().stream().filter(sizes::isOrdered).forEach(each -> ordered.drain(each.getId()));
+        }
         List<Sequence> passed = findPassed();
         if (passed.isEmpty()) {
             return;
         }
-        try (SequenceTurns.Turn turn = turn(session, passed, SequenceRequest.Values.ONE)) {
+        try (SequenceTurns.Turn turn = turn(session, passed, SequenceRequest.Values.NONE)) {
             synchronized (this) {
                 for (Sequence sequence : passed) {
                     skipToStored(session, sequence);
@@ -446,7 +614,7 @@ public final class SequenceBlocks {
         }
         SequenceBlock block = blocks.remove(id);
         long at = sequence.getBaseValue();
-        if (block != null && block.holds(at) && records.returnValues(id, at, block)) {
+        if (block != null && block.holds(at) && returnValues(at, block)) {
             positions.put(id, at);
             return;
         }
@@ -464,6 +632,7 @@ public final class SequenceBlocks {
     /** Called when a DDL statement creates or restarts a sequence. */
     public synchronized void created(SessionLocal session, int id, String sql) {
         blocks.remove(id);
+        sizes.generations.remove(id);
         Sequence sequence = find(id);
         if (sequence == null) {
             return;
@@ -499,6 +668,9 @@ public final class SequenceBlocks {
             created(session, id, sql);
         } else if (block != null && block.isBefore(position)) {
             positionMoved(session, id);
+        } else if (H2CallContext.altersSequence()) {
+            // The values of the allocator may no longer fit the definition.
+            ordered.drain(id);
         }
     }
 
@@ -524,7 +696,9 @@ public final class SequenceBlocks {
         boolean noStatements = mirror.gate().passed() <= ownPasses;
         Map<Integer, SequenceBlock> unused = new HashMap<>();
         all.forEach((id, block) -> {
-            SequenceBlock unusedPart = exhausted(block.sequence) ? null : takeUnused(id, block, noStatements);
+            SequenceBlock unusedPart = exhausted(block.sequence) || block.ticket != 0 || block.isOfTurn
+                    ? null
+                    : takeUnused(id, block, noStatements);
             if (unusedPart == null) {
                 blocks.put(id, block);
             } else {
@@ -574,7 +748,7 @@ public final class SequenceBlocks {
         blocks.forEach((id, block) -> {
             long at = block.sequence.getBaseValue();
             if (!exhausted(block.sequence) && block.holds(at)) {
-                records.returnValues(id, at, block);
+                returnValues(at, block);
             }
         });
         blocks.clear();

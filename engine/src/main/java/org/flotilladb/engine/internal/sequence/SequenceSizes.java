@@ -23,11 +23,17 @@ final class SequenceSizes {
     private final MirrorContext mirror;
     private final SequenceTurns turns;
     private final Set<Integer> usedByUserCode;
+    private final OrderedValues ordered;
+
+    /** The generations of the sequences, as far as this mirror has needed them. */
+    final Map<Integer, Long> generations = new ConcurrentHashMap<>();
+
     private final Map<Integer, SequenceDemand> demands = new HashMap<>();
     /** The sequences whose cache size H2 cannot store. */
     private final Set<Integer> uncounted = ConcurrentHashMap.newKeySet();
 
-    SequenceSizes(MirrorContext mirror, SequenceTurns turns, Set<Integer> usedByUserCode) {
+    SequenceSizes(MirrorContext mirror, SequenceTurns turns, Set<Integer> usedByUserCode, OrderedValues ordered) {
+        this.ordered = ordered;
         this.mirror = mirror;
         this.turns = turns;
         this.usedByUserCode = usedByUserCode;
@@ -45,7 +51,10 @@ final class SequenceSizes {
         if (usedByUserCode.contains(sequence.getId())) {
             return true;
         }
-        return !sequence.getBelongsToTable() && declaredCache(sequence) > 1 && mirror.hasUserCode();
+        return !sequence.getBelongsToTable()
+                && declaredCache(sequence) > 1
+                && mirror.hasUserCode()
+                && !isOrdered(sequence);
     }
 
     /**
@@ -57,12 +66,29 @@ final class SequenceSizes {
         if (cache < 1) {
             uncounted.add(sequence.getId());
         }
-        return cache < 1 || (cache == 1 && uncounted.contains(sequence.getId())) ? Sequence.DEFAULT_CACHE_SIZE : cache;
+        long declared =
+                cache < 1 || (cache == 1 && uncounted.contains(sequence.getId())) ? Sequence.DEFAULT_CACHE_SIZE : cache;
+        // Such a sequence keeps its order without the allocator, which could lose a large part of it.
+        return declared <= Sequence.DEFAULT_CACHE_SIZE && ordered.isAvailable() && hasFewLeft(sequence) ? 1 : declared;
+    }
+
+    private boolean hasFewLeft(Sequence sequence) {
+        Long generation = generations.get(sequence.getId());
+        return isSmall(sequence) || (generation != null && ordered.isNearItsEnd(generation));
+    }
+
+    /** Returns whether the values come from the allocator of the cluster, except in DDL statements. */
+    boolean isOrdered(Sequence sequence) {
+        long cache = ordered.isAvailable() ? declaredCache(sequence) : 0;
+        return cache > 1 && cache <= Sequence.DEFAULT_CACHE_SIZE && !usedByUserCode.contains(sequence.getId());
     }
 
     /** Returns whether shared blocks would use up too large a part of the sequence. Depends only on the definition. */
     static boolean isSmall(Sequence sequence) {
-        BigInteger values = new SequenceBlock(sequence, SequenceBlock.first(sequence), 0).remaining();
+        return areFew(new SequenceBlock(sequence, SequenceBlock.first(sequence), 0).remaining());
+    }
+
+    static boolean areFew(BigInteger values) {
         return values.compareTo(BigInteger.valueOf(MIN_BLOCKS * SequenceDemand.MAX_VALUES)) < 0;
     }
 
@@ -112,7 +138,7 @@ final class SequenceSizes {
     long kept(Sequence sequence) {
         long cache = declaredCache(sequence);
         SequenceDemand demand = demands.get(sequence.getId());
-        return cache == 1 ? 0 : Math.max(cache, demand == null ? 0 : demand.last());
+        return cache == 1 || isOrdered(sequence) ? 0 : Math.max(cache, demand == null ? 0 : demand.last());
     }
 
     /** Returns how many values threads of this process may take before H2 reports the first one. */

@@ -50,6 +50,10 @@ public final class SequenceTurns {
         private final Set<Integer> asked = new TreeSet<>();
         private final Map<Integer, Sequence> exclusive = new TreeMap<>();
         private final List<Sequence> shared = new ArrayList<>(1);
+
+        /** The sequences at which an outer turn is exclusive. It may still need a value. */
+        private final List<Sequence> borrowed = new ArrayList<>(0);
+
         private final Map<Sequence, Long> cacheSizes = new HashMap<>(2);
         /** The positions of the sequences at the beginning of an exclusive turn. */
         private final Map<Sequence, Long> before = new HashMap<>(2);
@@ -68,6 +72,7 @@ public final class SequenceTurns {
             }
             cacheSizes.forEach((sequence, size) -> sequence.modify(null, null, null, null, null, null, size));
             exclusive.values().forEach(this::release);
+            borrowed.stream().filter(blocks.sizes()::isOrdered).forEach(each -> blocks.provide(session, each, false));
             for (Sequence sequence : shared) {
                 ReentrantReadWriteLock lock = lock(sequence.getId());
                 lock.readLock().unlock();
@@ -129,7 +134,12 @@ public final class SequenceTurns {
 
     private void join(Turn turn, SessionLocal session, Sequence sequence) {
         int id = sequence.getId();
-        if (!isHeld(id)) {
+        boolean isNested = isHeld(id);
+        if (!isNested) {
+            boolean takesOne = turn.values == Values.ONE || turn.values == Values.ONE_BEFORE_WAITING;
+            if (takesOne && lock(id).getReadLockCount() == 0) {
+                blocks.requestValue(session, sequence);
+            }
             if (waitForLock(session, sequence, turn.values)) {
                 turn.exclusive.put(id, sequence);
                 reportValues(turn, session, sequence);
@@ -138,7 +148,12 @@ public final class SequenceTurns {
             }
         }
         turn.asked.add(id);
-        blocks.provide(session, sequence);
+        if (isNested && isExclusive(id)) {
+            turn.borrowed.add(sequence);
+        }
+        if (turn.values != Values.NONE || !isExclusive(id)) {
+            blocks.provide(session, sequence, turn.values == Values.ONE && !isNested);
+        }
         if (turn.exclusive.containsKey(id)) {
             turn.before.put(sequence, sequence.getBaseValue());
         }
@@ -150,6 +165,7 @@ public final class SequenceTurns {
      */
     private void reportValues(Turn turn, SessionLocal session, Sequence sequence) {
         if (turn.values == Values.ONE
+                || turn.values == Values.NONE
                 || SequenceBlocks.exhausted(sequence)
                 || mirror.state(session).pass().runsExclusively()) {
             return;
@@ -196,6 +212,11 @@ public final class SequenceTurns {
             Thread.currentThread().interrupt();
             throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
         }
+    }
+
+    /** Returns the session of the thread's turn. H2 reports values on its system session. */
+    SessionLocal session() {
+        return newest.get().session;
     }
 
     /** Returns whether this thread has a turn at the sequence. */

@@ -25,10 +25,11 @@ final class BatchInsertExecutor {
         this.runner = runner;
     }
 
-    <T> Optional<T> run(String sql, SqlWork<T> items) throws SQLException {
+    <T> Optional<T> run(String sql, int count, SqlWork<T> items) throws SQLException {
         SqlWork<T> checked = h2 -> {
             begun = true;
             commits = session.state().commits();
+            session.state().given().setBatchItems(count);
             T result = items.run(h2);
             session.state().checks().runPostponedOfBatch(session.h2Session());
             return result;

@@ -186,14 +186,14 @@ public final class FlotillaSession implements SqlSession {
     }
 
     @Override
-    public <T> Optional<T> executeTogether(String sql, SqlWork<T> items) throws SQLException {
+    public <T> Optional<T> executeTogether(String sql, int count, SqlWork<T> items) throws SQLException {
         // The present mirror may not know the table yet.
         StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, h2 -> null, true);
         if (describe(sql, loop).kind() == Kind.INVALID) {
             loop.run();
         }
         return loop.description().has(Trait.ONLY_INSERTS)
-                ? new BatchInsertExecutor(this, runner).run(sql, items)
+                ? new BatchInsertExecutor(this, runner).run(sql, count, items)
                 : Optional.empty();
     }
 

@@ -64,7 +64,7 @@ final class JobInsertExecutor implements JobInserts {
 
     private boolean commitAll(String insertSql, List<Object[]> rows, OwnedJob job, byte[] checkpoint)
             throws SQLException {
-        return session.executeTogether(statement(insertSql, rows.get(0).length, 1), h2 -> {
+        return session.executeTogether(statement(insertSql, rows.get(0).length, 1), rows.size(), h2 -> {
                     insert(h2, insertSql, rows);
                     return save(job, checkpoint);
                 })
@@ -90,7 +90,8 @@ final class JobInsertExecutor implements JobInserts {
         for (int from = 0; from < rows.size(); from += ROWS_PER_PART) {
             List<Object[]> part = rows.subList(from, Math.min(rows.size(), from + ROWS_PER_PART));
             String sql = statement(insertSql, part.get(0).length, 1);
-            if (session.executeTogether(sql, h2 -> insert(h2, insertSql, part)).isPresent()) {
+            if (session.executeTogether(sql, part.size(), h2 -> insert(h2, insertSql, part))
+                    .isPresent()) {
                 continue;
             }
             for (int i = 0; i < part.size(); i++) {

@@ -113,6 +113,8 @@ final class StatementRunner {
                 CreateTableRights rights = rights(sql, statement);
                 FunctionPath path = functionPath(statement)) {
             return withLocks(statement, work);
+        } finally {
+            mirror.sequences().statementEnds(connection.state().given());
         }
     }
 

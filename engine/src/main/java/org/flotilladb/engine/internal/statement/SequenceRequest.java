@@ -12,6 +12,8 @@ import org.h2.schema.Sequence;
 public record SequenceRequest(Collection<Sequence> sequences, Values values) {
     /** How many values of a sequence a statement may request. */
     public enum Values {
+        /** None; the thread only sets the position. */
+        NONE,
         /** At most one. */
         ONE,
         /** At most one, but the statement may then wait for locks and for its commit. */

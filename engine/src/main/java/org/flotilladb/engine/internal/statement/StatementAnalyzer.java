@@ -93,6 +93,13 @@ public final class StatementAnalyzer {
         return new StatementAnalyzer(session, sql).invalid();
     }
 
+    /** Returns the sequences that a statement of a function or trigger names, or null. */
+    public static @Nullable SequenceRequest sequencesOf(SessionLocal session, Prepared statement) {
+        return statement instanceof Query || statement instanceof Call || statement instanceof DataChangeStatement
+                ? new StatementAnalyzer(session, "").single(statement).sequences()
+                : null;
+    }
+
     private StatementDescription invalid() {
         set(Trait.AUDITED, text().hasDefinition());
         return result(Kind.INVALID, List.of());

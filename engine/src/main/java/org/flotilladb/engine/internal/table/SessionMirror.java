@@ -21,7 +21,8 @@ public interface SessionMirror {
     /**
      * Sets a sequence back to {@code from} if it is still at {@code to}.
      *
+     * @param received null unless the values are from the allocator
      * @return false if the values are lost
      */
-    boolean takeBackValues(Sequence sequence, long from, long to);
+    boolean takeBackValues(Sequence sequence, long from, long to, TakenSequenceValues.Received received);
 }

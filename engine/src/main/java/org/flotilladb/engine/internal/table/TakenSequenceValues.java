@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.h2.result.Row;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
@@ -17,6 +19,22 @@ public final class TakenSequenceValues {
     /** The position of the sequence before the first value and after the last one. */
     private record Range(Sequence sequence, long from, long to) {}
 
+    /** The values of a sequence that the statement has received from the allocator of the cluster, and has not used so far. */
+    public static final class Received {
+        /** The statement has received all values from this one to {@link #end}. */
+        public long first;
+
+        public long next;
+        public long end;
+        public long generation;
+        public long ticket;
+
+        /** How many values the last request has asked for. */
+        public int count;
+    }
+
+    private final Map<Sequence, Received> received = new HashMap<>();
+    private int batchItems = 1;
     private final SessionMirror mirror;
     private final List<Range> ranges = new ArrayList<>(1);
 
@@ -26,7 +44,21 @@ public final class TakenSequenceValues {
 
     /** Called at the beginning of a statement. */
     void clear() {
+        received.clear();
         ranges.clear();
+    }
+
+    public Map<Sequence, Received> received() {
+        return received;
+    }
+
+    /** Returns how often the current statement runs. */
+    public int batchItems() {
+        return batchItems;
+    }
+
+    public void setBatchItems(int items) {
+        batchItems = items;
     }
 
     public void add(Sequence sequence, long from, long to) {
@@ -47,7 +79,7 @@ public final class TakenSequenceValues {
     /** Returns all values, because the statement was undone and runs again. */
     public void takeBack() {
         for (Range range : ranges) {
-            mirror.takeBackValues(range.sequence, range.from, range.to);
+            mirror.takeBackValues(range.sequence, range.from, range.to, received.get(range.sequence));
         }
         ranges.clear();
     }
@@ -65,7 +97,7 @@ public final class TakenSequenceValues {
                 Range range = ranges.get(i);
                 if (range.sequence == identity
                         && isWithin(range, next)
-                        && mirror.takeBackValues(identity, next, range.to)) {
+                        && mirror.takeBackValues(identity, next, range.to, received.get(identity))) {
                     ranges.set(i, new Range(identity, range.from, next));
                 }
             }

@@ -19,6 +19,8 @@ import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RaiseCatalogEpochRequest;
+import org.flotilladb.proto.SequenceValuesRequest;
+import org.flotilladb.proto.SequenceValuesResponse;
 import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.proto.TimestampResponse;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -190,6 +192,16 @@ public final class PlacementClient {
                         updatingNodes = false;
                     }
                 });
+    }
+
+    /** Uses the leader's range of a sequence. Completes with null if the leader is of a release without such ranges. */
+    public CompletableFuture<SequenceValuesResponse> sequenceValues(SequenceValuesRequest request) {
+        return call(PlacementRequest.newBuilder()
+                        .setTimestamp(TimestampRequest.newBuilder().setSequence(request))
+                        .build())
+                .thenApply(response -> response.getTimestamp().hasSequence()
+                        ? response.getTimestamp().getSequence()
+                        : null);
     }
 
     /** Allocates {@code count} consecutive unique ids and returns the first. */

@@ -38,8 +38,13 @@ final class DatabaseRights implements AccessRights {
             case REGION_REQUEST -> permits(request.getRegionRequest());
             case PLACEMENT_REQUEST ->
                 switch (request.getPlacementRequest().getCommandCase()) {
-                    case TIMESTAMP,
-                            LOCATE,
+                    case TIMESTAMP ->
+                        !request.getPlacementRequest().getTimestamp().hasSequence()
+                                || contains(request.getPlacementRequest()
+                                        .getTimestamp()
+                                        .getSequence()
+                                        .getKey());
+                    case LOCATE,
                             RAISE_CATALOG_EPOCH,
                             CLUSTER_INFO,
                             LIST_STORES,

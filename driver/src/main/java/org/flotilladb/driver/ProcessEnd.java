@@ -1,0 +1,112 @@
+package org.flotilladb.driver;
+
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Runs one task when the JVM begins to shut down, and another after all shutdown hooks, which may still need their databases.
+ *
+ * <p>Hooks run at the same time, and no interface tells when they have ended. But the JVM then deletes the files of {@link
+ * java.io.File#deleteOnExit}, for which it locks a class. A thread holds this lock until the exiting thread waits for it, and then runs the
+ * task. If that does not work, the JVM ends without the task, which loses no committed data. Safe for use by many threads.
+ */
+final class ProcessEnd {
+    private static final String LAST_STEP = "java.io.DeleteOnExitHook";
+    private static final long POLL_NS = 2_000_000;
+
+    /** A hook that calls {@code deleteOnExit} needs the lock too, and gets it after so many polls. */
+    private static final int POLLS_WITH_LOCK = 500;
+
+    private static final long MAX_LAST_TASK_MS = 10_000;
+
+    private final Runnable atBeginning;
+    private final Runnable afterHooks;
+
+    /** Null while no task is needed, because the hook would prevent the garbage collection of an application's classes. */
+    private Thread hook;
+
+    ProcessEnd(Runnable atBeginning, Runnable afterHooks) {
+        this.atBeginning = atBeginning;
+        this.afterHooks = afterHooks;
+    }
+
+    synchronized void watch() {
+        if (hook == null) {
+            hook = new Thread(this::begin, "flotilla-shutdown");
+            try {
+                Runtime.getRuntime().addShutdownHook(hook);
+            } catch (IllegalStateException e) {
+                // A hook of the application opens the first database.
+                delayExit();
+            }
+        }
+    }
+
+    synchronized void unwatch() {
+        try {
+            if (hook != null) {
+                Runtime.getRuntime().removeShutdownHook(hook);
+                hook = null;
+            }
+        } catch (IllegalStateException e) {
+            // The process is ending, and the hook runs.
+        }
+    }
+
+    private void begin() {
+        delayExit();
+        start(atBeginning);
+    }
+
+    /** Returns when the JVM can no longer end before the last task. */
+    private void delayExit() {
+        Thread exiting = Thread.getAllStackTraces().entrySet().stream()
+                .filter(each -> Arrays.stream(each.getValue())
+                        .anyMatch(frame -> frame.getClassName().equals("java.lang.ApplicationShutdownHooks")
+                                && frame.getMethodName().equals("runHooks")))
+                .map(each -> each.getKey())
+                .findAny()
+                .orElse(null);
+        if (exiting != null) {
+            CompletableFuture<Void> locked = new CompletableFuture<>();
+            start(() -> runAfterHooks(exiting, locked));
+            locked.join();
+        }
+    }
+
+    private void runAfterHooks(Thread exiting, CompletableFuture<Void> locked) {
+        try {
+            Class<?> lock = Class.forName(LAST_STEP);
+            synchronized (lock) {
+                locked.complete(null);
+                for (int polls = 1; !isAtLastStep(exiting); polls++) {
+                    if (polls % POLLS_WITH_LOCK == 0) {
+                        lock.wait(1);
+                    } else {
+                        LockSupport.parkNanos(POLL_NS);
+                    }
+                }
+                TimeUnit.MILLISECONDS.timedJoin(start(afterHooks), MAX_LAST_TASK_MS);
+            }
+        } catch (ClassNotFoundException | InterruptedException e) {
+            // The JVM ends without the task.
+        } finally {
+            locked.complete(null);
+        }
+    }
+
+    private static boolean isAtLastStep(Thread exiting) {
+        return exiting.getState() == Thread.State.BLOCKED
+                && Arrays.stream(exiting.getStackTrace())
+                        .anyMatch(frame -> frame.getClassName().equals(LAST_STEP));
+    }
+
+    private static Thread start(Runnable task) {
+        Thread thread = new Thread(task, "flotilla-shutdown");
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
+    }
+}

@@ -1,0 +1,68 @@
+package org.flotilladb.driver.keyspace;
+
+import com.google.protobuf.ByteString;
+import org.flotilladb.engine.keyspace.SequenceAllocator;
+import org.flotilladb.proto.SequenceRange;
+import org.flotilladb.proto.SequenceValuesRequest;
+import org.flotilladb.proto.SequenceValuesResponse;
+import org.flotilladb.region.client.routing.PlacementClient;
+
+/** The allocator of sequence values at the leader of the Placement Driver. Safe for use by many threads. */
+final class PlacementSequences implements SequenceAllocator {
+    private final PlacementClient placement;
+
+    PlacementSequences(PlacementClient placement) {
+        this.placement = placement;
+    }
+
+    @Override
+    public Answer take(byte[] key, Values supply, long token, int count, Long atLeast) {
+        SequenceValuesRequest.Take.Builder take = SequenceValuesRequest.Take.newBuilder()
+                .setSupply(SequenceRange.newBuilder()
+                        .setGeneration(supply.generation())
+                        .setIncrement(supply.increment())
+                        .setFirst(supply.first())
+                        .setEnd(supply.end()))
+                .setToken(token)
+                .setCount(count);
+        if (atLeast != null) {
+            take.setAtLeast(atLeast);
+        }
+        SequenceValuesResponse response =
+                call(key, SequenceValuesRequest.newBuilder().setTake(take));
+        return response == null
+                ? null
+                : new Answer(values(response), response.hasValues() ? response.getTicket() : response.getToken());
+    }
+
+    @Override
+    public long check(byte[] key, long ticket, Long unusedFrom) {
+        SequenceValuesRequest.Check.Builder check =
+                SequenceValuesRequest.Check.newBuilder().setTicket(ticket);
+        if (unusedFrom != null) {
+            check.setUnusedFrom(unusedFrom);
+        }
+        SequenceValuesResponse response =
+                call(key, SequenceValuesRequest.newBuilder().setCheck(check));
+        return response == null ? 0 : response.getTicket();
+    }
+
+    @Override
+    public Values drain(byte[] key) {
+        SequenceValuesResponse response =
+                call(key, SequenceValuesRequest.newBuilder().setDrain(true));
+        return response == null ? null : values(response);
+    }
+
+    private SequenceValuesResponse call(byte[] key, SequenceValuesRequest.Builder request) {
+        return BlockingCalls.await(placement.sequenceValues(
+                request.setKey(ByteString.copyFrom(key)).build()));
+    }
+
+    private static Values values(SequenceValuesResponse response) {
+        SequenceRange range = response.getValues();
+        return range.getFirst() == range.getEnd()
+                ? null
+                : new Values(range.getGeneration(), range.getIncrement(), range.getFirst(), range.getEnd());
+    }
+}
