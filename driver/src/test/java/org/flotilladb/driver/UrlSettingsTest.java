@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.flotilladb.Driver;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.region.client.common.ClientSettings;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,12 @@ class UrlSettingsTest {
             infos.put(info.name, info);
         }
         return infos;
+    }
+
+    @Test
+    void defaultLockTimeoutOutlastsTheLocksOfDeadClient() throws SQLException {
+        long timeoutMs = JdbcUrl.parse("jdbc:flotilla:mem:x", null).number(UrlSetting.LOCK_TIMEOUT);
+        assertTrue(ClientSettings.of(List.of()).lockTtlMs() + 400 < timeoutMs);
     }
 
     @Test

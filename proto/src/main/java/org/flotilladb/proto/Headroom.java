@@ -101,8 +101,9 @@ public final class Headroom {
         }
     }
 
-    private static boolean hasHeap() {
-        if (reserve.get() != null || System.nanoTime() - nextAttemptNs < 0) {
+    /** Returns whether the process has its reserve of heap. */
+    public static boolean hasHeap() {
+        if (reserve.get() != null) {
             return true;
         }
         try {
@@ -115,7 +116,7 @@ public final class Headroom {
 
     /** Waits for a short time if the heap is full. The thread that has filled it usually fails and frees it. */
     public static void awaitHeap() {
-        if (hasHeap()) {
+        if (reserve.get() != null || System.nanoTime() - nextAttemptNs < 0 || hasHeap()) {
             return;
         }
         long beganNs = System.nanoTime();

@@ -32,6 +32,7 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CallerThread;
+import org.flotilladb.proto.Headroom;
 import org.h2.message.DbException;
 
 /**
@@ -90,6 +91,15 @@ public final class FlotillaConnection implements Connection {
         return session().connection();
     }
 
+    /** A statement that fills the last bytes of the heap would endanger the Store. Calls that end a transaction free memory, and may run. */
+    private SqlSession sessionWithHeap() throws SQLException {
+        if (!Headroom.hasHeap()) {
+            throw new SQLException(
+                    "The Java heap is full, so the statement was not run: increase the heap (-Xmx).", "53200", 90108);
+        }
+        return session();
+    }
+
     /**
      * Runs a statement through the session.
      *
@@ -97,21 +107,21 @@ public final class FlotillaConnection implements Connection {
      * @param timeoutSeconds the time after which the statement is cancelled; 0: never
      */
     <T> T execute(Object by, String sql, int timeoutSeconds, SqlSession.SqlWork<T> work) throws SQLException {
-        SqlSession open = session();
+        SqlSession open = sessionWithHeap();
         return statements.run(
                 by, timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, () -> open.execute(sql, work));
     }
 
     /** Runs work that prepares a statement. */
     <T> T prepare(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
-        SqlSession open = session();
+        SqlSession open = sessionWithHeap();
         return statements.run(by, 0, networkTimeoutMs, this::networkTimedOut, () -> open.prepare(sql, work));
     }
 
     /** Runs many executions of a statement together. Returns empty if they must run one by one. */
     <T> Optional<T> executeTogether(Object by, String sql, int count, int timeoutSeconds, SqlSession.SqlWork<T> items)
             throws SQLException {
-        SqlSession open = session();
+        SqlSession open = sessionWithHeap();
         return statements.run(
                 by,
                 timeoutSeconds * 1000L,

@@ -316,6 +316,17 @@ class EmbeddedStoreTest {
         }
     }
 
+    @Test
+    void errorOfBackgroundTaskStopsStoreUnlessItOnlyLackedMemory() {
+        try (EmbeddedStore db = EmbeddedStore.open("memory", directory)) {
+            db.store.taskFailed(new OutOfMemoryError("in a test"));
+            put(db, "a", 10);
+            db.store.taskFailed(new NoSuchMethodError("in a test"));
+            assertThrows(RuntimeException.class, () -> put(db, "a", 10));
+            assertTrue(db.store.failure().getMessage().contains("NoSuchMethodError"));
+        }
+    }
+
     /** Connection pools interrupt threads, and such a thread may run the Store's loop. */
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})

@@ -11,8 +11,11 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +59,41 @@ public class ApplicationThreadsTest {
                 assertThrows(ExecutionException.class, request::get);
                 run(other, "UPDATE t SET n = -" + round);
                 assertEquals(-2 * round, run(other, "SELECT SUM(n) FROM t"));
+            }
+        }
+    }
+
+    @Tag("process")
+    @Test
+    void fullHeapFailsOnlyTheCallsOfItsTime() throws Exception {
+        try (JavaProcess process =
+                JavaProcess.start(folder, List.of("-Xmx96m"), FillsItsHeap.class.getName(), List.of(), line -> {})) {
+            assertEquals(0, process.waitFor(300_000), process.toString());
+        }
+    }
+
+    /** Writes rows while it keeps more and more objects, until an error frees them. */
+    static final class FillsItsHeap {
+        private FillsItsHeap() {}
+
+        public static void main(String[] args) throws SQLException {
+            String url = "jdbc:flotilla:mem:full";
+            try (Connection other = DriverManager.getConnection(url)) {
+                run(other, TABLE);
+                for (int round = 1; round <= 3; round++) {
+                    try (Connection connection = DriverManager.getConnection(url)) {
+                        fill(connection, round * 50_000);
+                    } catch (SQLException | OutOfMemoryError expected) {
+                        run(other, "UPDATE t SET n = 0");
+                    }
+                }
+            }
+        }
+
+        private static void fill(Connection connection, int stepBytes) throws SQLException {
+            List<byte[]> kept = new ArrayList<>();
+            while (kept.add(new byte[stepBytes])) {
+                run(connection, "UPDATE t SET n = n + 1");
             }
         }
     }
