@@ -199,7 +199,7 @@ final class TransactionLocks {
             }
             if (lateNs > 2 * pauseNs) {
                 finish(attempt, LockErrors.noResponse());
-                release(attempt);
+                release(attempt.lastPart);
                 return;
             }
             if (lateNs < 0) {
@@ -224,7 +224,7 @@ final class TransactionLocks {
             attempt.result.complete(null);
         } else {
             if (attempt.inserts && !attempt.result.isDone()) {
-                release(attempt);
+                release(attempt.lastPart);
             }
             attempt.result.completeExceptionally(failure);
         }
@@ -241,7 +241,7 @@ final class TransactionLocks {
             pending = null;
         }
         if (left != null) {
-            release(left);
+            release(left.lastPart);
         }
     }
 
@@ -274,7 +274,7 @@ final class TransactionLocks {
                 // Another request for the same part was granted, and the call continues from there.
                 return new CompletableFuture<>();
             }
-            release(attempt);
+            release(attempt.lastPart);
             return waitCancelled();
         }
         resolver.deferred().sendIfLocked(part);
@@ -385,7 +385,7 @@ final class TransactionLocks {
         if (changedSince && isWanted(attempt)) {
             return client.placement().timestamp().thenCompose(ts -> send(attempt, ts));
         }
-        release(attempt);
+        release(attempt.lastPart);
         return waitCancelled();
     }
 
@@ -504,25 +504,21 @@ final class TransactionLocks {
     private void relock(Route route, List<byte[]> keys) {
         for (int i = 0; i < keys.size() && !transaction.isOver(); i += MAX_REQUEST_KEYS) {
             List<byte[]> some = keys.subList(i, Math.min(keys.size(), i + MAX_REQUEST_KEYS));
-            heartbeat(route, some).thenAccept(result -> {
-                if (transaction.isOver()) {
-                    unlock(some, true);
-                }
-            });
+            // The transaction may have ended, or undone an insert, since the keys were listed.
+            heartbeat(route, some).thenAccept(result -> release(some));
         }
     }
 
     // ---- the end ---------------------------------------------------------------------------------------------------
 
     /**
-     * Releases the keys that a call requested last, except keys that an earlier statement holds or a later one waits
-     * for.
+     * Releases keys, except those that an earlier statement holds or a later one waits for.
      */
-    private void release(Attempt attempt) {
+    private void release(List<byte[]> keys) {
         List<byte[]> unneeded = new ArrayList<>();
         synchronized (transaction) {
             Attempt now = pending;
-            for (byte[] key : attempt.lastPart) {
+            for (byte[] key : keys) {
                 boolean isNeeded = buffer.holds(key) || (now != null && now.requests(key));
                 if (!isNeeded || transaction.isOver()) {
                     unneeded.add(key);

@@ -77,6 +77,20 @@ class InsertLocksTest {
     }
 
     @Test
+    void heartbeatLeavesNoLockOfInsertThatWasUndoneMeanwhile() {
+        transaction.readTs().join();
+        long mark = transaction.mark();
+        transaction.insert(key("b"), VALUE);
+        transaction.lockNew(keys("b"), 1000).join();
+        rows.beforeHeartbeat = () -> transaction.rollbackTo(mark);
+        while (rows.lockRequests.size() < 3) {
+            assertTrue(rows.time.step());
+        }
+        assertEquals(List.of(1, 0, 1), rows.lockRequests);
+        assertEquals(List.of("b", "b"), rows.unlocked);
+    }
+
+    @Test
     void lockOfInsertedRowNeedsNoRequest() {
         transaction.readTs().join();
         transaction.insert(key("a"), VALUE);
@@ -94,6 +108,8 @@ class InsertLocksTest {
         final List<String> unlocked = new ArrayList<>();
         final List<Mutation> prewritten = new ArrayList<>();
 
+        Runnable beforeHeartbeat = () -> {};
+
         RowsInRegions() {
             super(List.of(region(9, "", "m"), region(10, "m", "")));
         }
@@ -101,6 +117,9 @@ class InsertLocksTest {
         @Override
         void command(RegionRequest request, ResponseHandler handler) {
             if (request.hasLockKeys()) {
+                if (request.getLockKeys().getKeep()) {
+                    beforeHeartbeat.run();
+                }
                 lockRequests.add(request.getLockKeys().getKeysCount());
                 answer(handler, RegionResponse.newBuilder().setLockKeys(lock(request.getLockKeys())));
             } else if (request.hasUnlockKeys()) {
