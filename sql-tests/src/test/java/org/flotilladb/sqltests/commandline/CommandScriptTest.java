@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -201,6 +202,32 @@ class CommandScriptTest {
                 assertEquals(1, server.output().size(), server.toString());
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "8, 0::/pod/app, /pod/app/cpu.max, max 100000, '', false",
+        "2, 0::/pod/app, /pod/app/cpu.max, max 100000, '', true",
+        "8, 0::/pod/app, /pod/cpu.max, 200000 100000, '', true",
+        "8, 0::/, /cpu.max, 250000 100000, '', false",
+        "8, '3:cpu,cpuacct:/docker/1', /cpu/cpu.cfs_quota_us, 150000 100000, '', true",
+        "8, '3:cpu,cpuacct:/docker/1', /cpu/cpu.cfs_quota_us, -1 100000, '', false",
+        "2, 0::/, /cpu.max, max 100000, -XX:+UseG1GC, false",
+        "2, 0::/, /cpu.max, max 100000, -XX:+UseContainerSupport -XX:+DisableExplicitGC, true"
+    })
+    void serialCollectorIsChosenForFewProcessorsUnlessAnotherIsSet(
+            int processors, String group, String file, String quota, String options, boolean serial) throws Exception {
+        executable("nproc", "#!/bin/sh\necho " + processors);
+        executable("cat", """
+                #!/bin/sh
+                case "$*" in /proc/self/cgroup) echo 'GROUP' ;; */sys/fs/cgroupFILE*) printf '%s\\n' QUOTA ;; esac
+                """.replace("GROUP", group).replace("FILE", file).replace("QUOTA", quota));
+        executable("java", "#!/bin/sh\necho 'openjdk version \"17\"' \"$@\"");
+        List<String> command = command("server");
+        command.set(2, "JAVA_HOME=");
+        command.add(1, "_JAVA_OPTIONS=" + options);
+        JavaProcess process = run(0, command);
+        assertEquals(serial, process.output().get(0).contains("-XX:+UseSerialGC"), process.toString());
     }
 
     /** Writes the fake Maven with a version and an additional action. */
