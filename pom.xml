@@ -19,6 +19,7 @@
     <module>bom</module>
     <module>raft</module>
     <module>proto</module>
+    <module>files</module>
     <module>region</module>
     <module>testkit</module>
     <module>testkit/relocation</module>
@@ -47,6 +48,7 @@
     <hikari.version>7.1.0</hikari.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
+    <jimfs.version>1.3.1</jimfs.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>
     <fastcsv.version>4.1.0</fastcsv.version>
@@ -83,6 +85,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-testkit</artifactId><version>${project.version}</version></dependency>
@@ -107,6 +110,7 @@
       <dependency><groupId>org.apache.derby</groupId><artifactId>derbytools</artifactId><version>${derby.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>${jimfs.version}</version></dependency>
       <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId><version>${icu4j.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>${testcontainers.version}</version></dependency>

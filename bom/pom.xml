@@ -24,6 +24,7 @@
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId><version>${project.version}</version></dependency>
     </dependencies>

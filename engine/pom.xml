@@ -14,11 +14,13 @@
   <properties><module.name>org.flotilladb.engine</module.name></properties>
 
   <dependencies>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId></dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- H2 compares texts by it where it is on the class path. -->
     <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><scope>test</scope></dependency>
   </dependencies>
 
 </project>

@@ -104,7 +104,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: certs, mountPath: /certs, readOnly: true}
-            # RocksDB and Netty extract their native libraries there.
+            # RocksDB's native library is extracted there while it loads.
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: certs

@@ -4,8 +4,7 @@ import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.util.Set;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.node.access.ClientAuthenticator;
 
@@ -15,8 +14,6 @@ import org.flotilladb.server.node.access.ClientAuthenticator;
  */
 final class AdminPassword {
     private static final String VARIABLE = "FLOTILLA_ADMIN_PASSWORD";
-    private static final Set<PosixFilePermission> OWNER =
-            Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
     private AdminPassword() {}
 
@@ -42,8 +39,7 @@ final class AdminPassword {
 
     private static String read(Path file) {
         try {
-            if (Files.getFileStore(file).supportsFileAttributeView("posix")
-                    && !OWNER.containsAll(Files.getPosixFilePermissions(file))) {
+            if (LocalFiles.exceedsMode(file, "rw-------")) {
                 throw new UsageException("--admin-password-file " + file
                         + " can be read by other users of this machine: run chmod 600 " + file);
             }

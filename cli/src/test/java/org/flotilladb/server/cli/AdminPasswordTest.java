@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import java.io.IOException;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,6 +16,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AdminPasswordTest {
+    @Test
+    void passwordFileIsReadOnWindows() throws IOException {
+        try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows())) {
+            assertEquals("secret", AdminPassword.find(Files.writeString(windows.getPath("password"), "secret"), true));
+        }
+    }
+
     @Test
     void passwordFileMustBePrivate(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("password"), "secret\n");

@@ -1,17 +1,14 @@
 package org.flotilladb.server.node;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.driver.EmbeddedNodeProvider;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 
@@ -89,21 +86,9 @@ final class StoreDirectories {
     }
 
     private static void note(Path path, int count) {
-        Path temporary = path.resolve(COUNT + ".new");
         try {
             Files.createDirectories(path);
-            try (FileChannel channel = FileChannel.open(
-                    temporary,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.TRUNCATE_EXISTING)) {
-                channel.write(ByteBuffer.wrap((count + "\n").getBytes(StandardCharsets.UTF_8)));
-                channel.force(true);
-            }
-            Files.move(temporary, path.resolve(COUNT), StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+            LocalFiles.replace(path.resolve(COUNT), count + "\n");
         } catch (AtomicMoveNotSupportedException e) {
             throw refused("The file system of " + path + " does not support atomic renames: use a local directory.");
         } catch (IOException e) {

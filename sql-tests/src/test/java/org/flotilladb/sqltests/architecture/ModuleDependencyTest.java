@@ -41,6 +41,7 @@ class ModuleDependencyTest {
 
     private static final String RAFT = "org.flotilladb.raft..";
     private static final String PROTO = "org.flotilladb.proto..";
+    private static final String FILES = "org.flotilladb.files..";
     private static final String REGION = "org.flotilladb.region..";
     private static final String TESTKIT = "org.flotilladb.testkit..";
     private static final String ENGINE = "org.flotilladb.engine..";
@@ -116,6 +117,16 @@ class ModuleDependencyTest {
     }
 
     @Test
+    void onlyLocalFilesUsesPosixPermissions() {
+        noClasses()
+                .that(DescribedPredicate.not(resideInAPackage(FILES)))
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java.nio.file.attribute.Posix.*")
+                .check(ALL);
+    }
+
+    @Test
     void testChecksAllModules() {
         modules()
                 .forEach(module -> assertTrue(
@@ -171,6 +182,7 @@ class ModuleDependencyTest {
         assertEquals(
                 List.of(
                         "flotilla-engine",
+                        "flotilla-files",
                         "flotilla-proto",
                         "flotilla-raft",
                         "flotilla-region",
@@ -223,7 +235,17 @@ class ModuleDependencyTest {
     @Test
     void onlyParentPomHasVersions() throws Exception {
         for (String module : List.of(
-                "raft", "proto", "region", "testkit", "engine", "driver", "server", "cli", "bundle", "sql-tests")) {
+                "raft",
+                "proto",
+                "files",
+                "region",
+                "testkit",
+                "engine",
+                "driver",
+                "server",
+                "cli",
+                "bundle",
+                "sql-tests")) {
             String pom = Files.readString(root().resolve(module).resolve("pom.xml"));
             String own = pom.substring(pom.indexOf("</parent>"));
             assertTrue(!own.contains("<version>"), module + "/pom.xml has a version of its own");
@@ -247,9 +269,10 @@ class ModuleDependencyTest {
         return Stream.of(
                 new Module("raft", List.of(RAFT), List.of()),
                 new Module("proto", List.of(PROTO), List.of(PROTOBUF, "io.netty..", SLF4J)),
-                new Module("region", List.of(REGION), List.of(RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
+                new Module("files", List.of(FILES), List.of()),
+                new Module("region", List.of(REGION), List.of(FILES, RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
                 new Module("testkit", List.of(TESTKIT), List.of(RAFT, PROTO, PROTOBUF, REGION)),
-                new Module("engine", List.of(ENGINE), List.of("org.h2..", SLF4J)),
+                new Module("engine", List.of(ENGINE), List.of(FILES, "org.h2..", SLF4J)),
                 new Module(
                         "driver",
                         List.of("org.flotilladb", "org.flotilladb.driver.."),
@@ -259,6 +282,7 @@ class ModuleDependencyTest {
                         "server",
                         List.of(SERVER),
                         List.of(
+                                FILES,
                                 "org.flotilladb.driver..",
                                 ENGINE,
                                 REGION,
@@ -270,6 +294,7 @@ class ModuleDependencyTest {
                         "cli",
                         List.of(CLI),
                         List.of(
+                                FILES,
                                 SERVER,
                                 "org.flotilladb.driver..",
                                 ENGINE,

@@ -4,17 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
 import java.io.StringWriter;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -25,6 +20,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.server.cli.common.CliException;
 
 /**
@@ -41,8 +37,7 @@ final class PemFiles {
             throw new CliException(directory + " is a file; the certificates need a directory");
         }
         try {
-            Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectories(directory, LocalFiles.withMode(directory, "rwx------"));
         } catch (AccessDeniedException e) {
             throw e;
         } catch (FileSystemException e) {
@@ -73,21 +68,14 @@ final class PemFiles {
         Path temporary = null;
         try {
             temporary = Files.createTempFile(
-                    file.getParent(),
-                    file.getFileName().toString(),
-                    ".tmp",
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
-            try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-                ByteBuffer bytes = ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.US_ASCII));
-                while (bytes.hasRemaining()) {
-                    channel.write(bytes);
-                }
-                channel.force(true);
-            }
+                    file.getParent(), file.getFileName().toString(), ".tmp", LocalFiles.withMode(file, mode));
+            Files.writeString(temporary, text.toString());
+            LocalFiles.syncFile(temporary);
             if (replace) {
-                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+                LocalFiles.rename(temporary, file);
             } else {
                 Files.move(temporary, file);
+                LocalFiles.syncParent(file);
             }
             temporary = null;
         } catch (FileAlreadyExistsException e) {

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
@@ -15,6 +17,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -53,6 +56,16 @@ class ClusterCertificatesTest {
     private Path folder;
 
     private Instant now = Instant.now();
+
+    @Test
+    void certificatesAreIssuedAndRenewedOnWindows() throws Exception {
+        try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows())) {
+            folder = windows.getPath("C:\\certs");
+            issue(365, false, NODE);
+            issue(365, true, NODE);
+            read("db1.example.com/node.crt").verify(read("ca.crt").getPublicKey());
+        }
+    }
 
     @Test
     void certificatesPassPkixValidation() throws Exception {

@@ -3,28 +3,24 @@ package org.flotilladb.region.storage.rocksdb;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
 
 /**
- * The data directory of a Store. It contains {@code FLOTILLA} (format, cluster, Store), {@code LOCK} (locked while the
- * directory is open), {@code log/} and {@code data/}. Only one process can open it.
+ * The data directory of a Store. It contains {@code FLOTILLA} (format, cluster, Store), the files of the {@link
+ * DirectoryLock}, {@code log/} and {@code data/}. Only one process can open it. While it is open, a thread renews the lock
+ * and trims the {@link MallocArenas}.
  */
 public final class DataDirectory implements AutoCloseable {
     /** The version of the directory format that this release reads and writes. */
@@ -38,26 +34,37 @@ public final class DataDirectory implements AutoCloseable {
     private static final long RESERVE_BYTES = 512L << 20;
 
     private static final String IDENTITY = "FLOTILLA";
-    private static final String LOCK = "LOCK";
     private static final String LOG = "log";
     /** In a database with several Stores, each Store has a subdirectory, and this file has their number. */
     private static final String NODES = "NODES";
     /** Files that an interrupted first start leaves, and that new file systems contain. */
-    private static final Set<String> MAY_BE_THERE =
-            Set.of(LOCK, "JOIN", "JOIN.new", IDENTITY + ".new", NODES + ".new", "lost+found");
+    private static final Set<String> MAY_BE_THERE = Set.of(
+            DirectoryLock.FILE,
+            DirectoryLock.HOLDER,
+            "JOIN",
+            "JOIN.new",
+            IDENTITY + ".new",
+            NODES + ".new",
+            "lost+found");
 
     private static final int MAX_FILES_NAMED = 3;
+    private static final long UPKEEP_INTERVAL_NS = 500_000_000;
 
     private final Path path;
-    private final FileChannel lockChannel;
+    /** The name of the directory for RocksDB. */
+    private final Path nativePath;
+
+    private final DirectoryLock lock;
+    private final ThreadScheduler upkeep = new ThreadScheduler("flotilla-directory", 1);
     /** Network threads read both. */
     private volatile long clusterId;
 
     private volatile long storeId;
 
-    private DataDirectory(Path path, FileChannel lockChannel) {
+    private DataDirectory(Path path, Path nativePath, DirectoryLock lock) {
         this.path = path;
-        this.lockChannel = lockChannel;
+        this.nativePath = nativePath;
+        this.lock = lock;
     }
 
     /** The error if a directory cannot be created, with the reason if the operating system provides one. */
@@ -71,8 +78,19 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Opens the directory, creating it if it does not exist, and locks it. */
     public static DataDirectory open(Path path) {
-        NativeLibrary.check();
-        Path absolute = path.toAbsolutePath().normalize();
+        // The flag would close channels, and RocksDB clears it while it detects the platform.
+        boolean interrupted = Thread.interrupted();
+        try {
+            NativeLibrary.load();
+            return openAbsolute(path.toAbsolutePath().normalize());
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private static DataDirectory openAbsolute(Path absolute) {
         try {
             Files.createDirectories(absolute);
         } catch (FileAlreadyExistsException e) {
@@ -82,15 +100,23 @@ public final class DataDirectory implements AutoCloseable {
         }
         checkNoOtherFiles(absolute);
         keepToOwner(absolute);
-        FileChannel channel = lock(absolute);
+        DataDirectory directory = new DataDirectory(absolute, NativePaths.of(absolute), DirectoryLock.take(absolute));
         try {
-            DataDirectory directory = new DataDirectory(absolute, channel);
             directory.readIdentity();
+            directory.scheduleUpkeep();
             return directory;
         } catch (RuntimeException e) {
-            closeQuietly(channel);
+            directory.close();
             throw e;
         }
+    }
+
+    private void scheduleUpkeep() {
+        upkeep.schedule(UPKEEP_INTERVAL_NS, () -> {
+            scheduleUpkeep();
+            lock.renew();
+            MallocArenas.trimIfGrown();
+        });
     }
 
     /**
@@ -104,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
         boolean hasDatabase = Files.exists(directory.resolve(IDENTITY))
                 || Files.exists(directory.resolve(NODES))
                 // The first start was interrupted before it wrote an identity.
-                || (Files.exists(directory.resolve(LOCK)) && Files.isDirectory(directory.resolve(LOG)));
+                || (Files.exists(directory.resolve(DirectoryLock.FILE)) && Files.isDirectory(directory.resolve(LOG)));
         if (hasDatabase || !Files.isDirectory(directory)) {
             return;
         }
@@ -138,47 +164,9 @@ public final class DataDirectory implements AutoCloseable {
             return;
         }
         try {
-            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
-        } catch (UnsupportedOperationException | IOException e) {
-            // The file system has no such permissions, or another user owns the directory. Then locking it fails.
-        }
-    }
-
-    private static FileChannel lock(Path directory) {
-        FileChannel channel = null;
-        try {
-            channel = FileChannel.open(directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            FileLock lock = channel.tryLock();
-            if (lock != null) {
-                return channel;
-            }
-        } catch (OverlappingFileLockException e) {
-            closeQuietly(channel);
-            throw refused(
-                    "The data directory " + directory + " is in use in this process, by a server or by another class"
-                            + " loader, such as an application's that was redeployed: close it there.",
-                    e);
+            LocalFiles.setMode(directory, "rwx------");
         } catch (IOException e) {
-            closeQuietly(channel);
-            throw refused(
-                    "Cannot lock the data directory " + directory + " (" + e.getMessage()
-                            + "): check that this user may write to it.",
-                    e);
-        }
-        closeQuietly(channel);
-        throw refused(
-                "The data directory " + directory + " is in use by another process: stop that one, or connect to it as"
-                        + " a server (jdbc:flotilla://host:port/NAME).",
-                null);
-    }
-
-    private static void closeQuietly(FileChannel channel) {
-        if (channel != null) {
-            try {
-                channel.close();
-            } catch (IOException e) {
-                // Nothing was written to the channel.
-            }
+            // Another user owns the directory, or its file system is mounted with fixed permissions.
         }
     }
 
@@ -222,11 +210,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public Path logPath() {
-        return path.resolve(LOG);
+        return nativePath.resolve(LOG);
     }
 
     public Path dataPath() {
-        return path.resolve("data");
+        return nativePath.resolve("data");
     }
 
     /** The ID of the cluster, or 0 if it is not known yet. */
@@ -293,23 +281,8 @@ public final class DataDirectory implements AutoCloseable {
     private void writeIdentity(long newClusterId, long newStoreId) {
         String text = "format=" + FORMAT + "\ncluster=" + Long.toHexString(newClusterId) + "\nstore="
                 + Long.toHexString(newStoreId) + "\n";
-        Path temporary = path.resolve(IDENTITY + ".new");
         try {
-            try (FileChannel channel = FileChannel.open(
-                    temporary,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.TRUNCATE_EXISTING)) {
-                ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-                while (bytes.hasRemaining()) {
-                    channel.write(bytes);
-                }
-                channel.force(true);
-            }
-            Files.move(temporary, path.resolve(IDENTITY), StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+            LocalFiles.replace(path.resolve(IDENTITY), text);
         } catch (IOException e) {
             throw new StorageException(
                     StorageException.Kind.IO, "Cannot write the identity in " + path + ": " + e.getMessage() + ".", e);
@@ -320,6 +293,7 @@ public final class DataDirectory implements AutoCloseable {
 
     @Override
     public void close() {
-        closeQuietly(lockChannel);
+        upkeep.close();
+        lock.close();
     }
 }

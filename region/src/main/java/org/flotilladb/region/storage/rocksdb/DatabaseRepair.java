@@ -1,18 +1,16 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
@@ -47,8 +45,8 @@ public final class DatabaseRepair {
         Path file = database.resolve(NOTE);
         try {
             Files.writeString(file, why + "\n", StandardCharsets.UTF_8);
-            sync(file);
-            sync(file.getParent());
+            LocalFiles.syncFile(file);
+            LocalFiles.syncParent(file);
         } catch (IOException e) {
             LOG.error("Cannot write {}: the next start will not repair the database", file, e);
         }
@@ -80,7 +78,7 @@ public final class DatabaseRepair {
                 throw e;
             }
             damaged.close();
-            move(beside(database, ".copying"), beside(database, ".copied"));
+            LocalFiles.rename(beside(database, ".copying"), beside(database, ".copied"));
             finish(database);
             LOG.warn("Repaired the damaged data in {}: all readable rows were copied", database);
             return new RocksKvStore(database, memory);
@@ -105,7 +103,7 @@ public final class DatabaseRepair {
         Path copied = beside(database, ".copied");
         if (Files.exists(copied)) {
             delete(database);
-            move(copied, database);
+            LocalFiles.rename(copied, database);
         }
         delete(beside(database, ".copying"));
         delete(beside(database, ".copying.incoming"));
@@ -167,18 +165,6 @@ public final class DatabaseRepair {
         }
         for (Path path : all) {
             Files.delete(path);
-        }
-    }
-
-    /** The move is durable on return. */
-    private static void move(Path from, Path to) throws IOException {
-        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-        sync(to.toAbsolutePath().getParent());
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

@@ -1,16 +1,15 @@
 package org.flotilladb.region.storage.rocksdb;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.StorageException;
@@ -154,8 +153,8 @@ final class SstStaging {
     }
 
     private static void sync(Path path) {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
+        try {
+            LocalFiles.syncDirectory(path);
         } catch (IOException e) {
             throw failed("sync", path, e);
         }

@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -30,6 +33,7 @@ import org.flotilladb.region.runtime.system.SeededRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 
 /** Cases that need a real disk: killed processes, restored files, and directories with other files. */
 class RocksStoresTest {
@@ -309,6 +313,41 @@ class RocksStoresTest {
         refuses(StorageException.Kind.REFUSED, "is in use in this process", directory.resolve("db"));
         open.close();
         DataDirectory.open(directory.resolve("db")).close();
+    }
+
+    @Test
+    void interruptedThreadWritesIdentityAndKeepsItsFlag() {
+        try (DataDirectory open = DataDirectory.open(directory)) {
+            Thread.currentThread().interrupt();
+            try {
+                open.setIdentity(1, 2);
+            } finally {
+                assertTrue(Thread.interrupted());
+            }
+        }
+    }
+
+    @Test
+    void damageIsNotedAndSnapshotIsStagedOnWindows() throws IOException {
+        NativeLibrary.load();
+        try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows())) {
+            Path data = Files.createDirectories(windows.getPath("C:\\shop\\data"));
+            DatabaseRepair.noteDamage(data, "a test");
+            assertTrue(DatabaseRepair.isNoted(data));
+            SstStaging staging = new SstStaging(data.resolveSibling("data.incoming"), null);
+            try (KvStore.Collection empty = staging.begin("snapshot", () -> {})) {
+                empty.finish();
+            }
+            assertEquals(List.of("snapshot"), staging.names());
+        }
+    }
+
+    @Test
+    void neededVersionOfRocksDbIsThatOfThePomAndTheManual() throws IOException {
+        String jar = RocksDB.class.getResource("RocksDB.class").toString();
+        assertTrue(jar.contains("rocksdbjni-" + NativeLibrary.VERSION + ".jar"), jar);
+        Path manual = Path.of(System.getProperty("flotilla.root"), "docs", "embedding.md");
+        assertTrue(Files.readString(manual).contains("<version>" + NativeLibrary.VERSION + "</version>"));
     }
 
     @Test

@@ -1,13 +1,10 @@
 package org.flotilladb.server.node.join;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import org.flotilladb.files.LocalFiles;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.SeededRandom;
 
@@ -31,7 +28,7 @@ public final class JoinToken {
             }
             long random = SeededRandom.fromSystem().nextLong();
             long token = random == 0 ? 1 : random;
-            write(directory, file, Long.toHexString(token) + "\n");
+            LocalFiles.replace(file, Long.toHexString(token) + "\n");
             return token;
         } catch (NumberFormatException e) {
             throw new StorageException(
@@ -39,19 +36,6 @@ public final class JoinToken {
         } catch (IOException e) {
             throw new StorageException(
                     StorageException.Kind.IO, "Cannot write " + file + ": " + e.getMessage() + ".", e);
-        }
-    }
-
-    private static void write(Path directory, Path file, String text) throws IOException {
-        Path temporary = directory.resolve(FILE + ".new");
-        try (FileChannel channel = FileChannel.open(
-                temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
-            channel.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
-            channel.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel folder = FileChannel.open(directory, StandardOpenOption.READ)) {
-            folder.force(true);
         }
     }
 }

@@ -2,13 +2,12 @@ package org.flotilladb.engine.internal.backup.file;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.flotilladb.files.LocalFiles;
 
 /**
  * The temporary file of a running backup. It receives its final name when it is complete, so a killed process leaves no file that looks
@@ -35,7 +34,7 @@ public final class PendingBackup implements Closeable {
         }
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
-            sync(directory.getParent());
+            LocalFiles.syncParent(directory);
         }
         this.temporary = Files.createTempFile(directory, prefix, SUFFIX);
     }
@@ -82,22 +81,8 @@ public final class PendingBackup implements Closeable {
                     "Another backup to " + target + " has started meanwhile: run one at a time for each target.");
         }
         Path name = isDirectory ? directory.resolve(BackupDirectory.nameAfter(previous, header)) : target;
-        Files.move(temporary, name, StandardCopyOption.ATOMIC_MOVE);
-        sync(directory);
+        LocalFiles.rename(temporary, name);
         return BackupFile.read(name);
-    }
-
-    private static void sync(Path directory) throws IOException {
-        FileChannel channel;
-        try {
-            channel = FileChannel.open(directory);
-        } catch (IOException e) {
-            // Windows cannot open directories.
-            return;
-        }
-        try (channel) {
-            channel.force(true);
-        }
     }
 
     /** Removes the file unless it was published. */

@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -70,6 +73,14 @@ class BackupFilesTest {
             }
         }
         return found;
+    }
+
+    @Test
+    void backupBeginsInNewDirectoryOnWindows() throws IOException {
+        try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows());
+                PendingBackup pending = new PendingBackup(windows.getPath("C:\\backups"), true)) {
+            assertTrue(Files.exists(pending.path()));
+        }
     }
 
     @Test
