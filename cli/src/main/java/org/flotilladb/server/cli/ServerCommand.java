@@ -107,7 +107,7 @@ final class ServerCommand implements Callable<Integer> {
             names = "--cache-bytes",
             paramLabel = "N",
             description = "Memory outside the heap for rows that were read from the disk (default: a 16th of the"
-                    + " machine or container, at least 128 MB).")
+                    + " machine or container, at least 128 MB; less if the heap leaves no room).")
     private Long cacheBytes;
 
     @Option(

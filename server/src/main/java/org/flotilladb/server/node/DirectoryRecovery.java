@@ -10,7 +10,6 @@ import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
-import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.recovery.MajorityRecovery;
@@ -49,10 +48,7 @@ public final class DirectoryRecovery implements AutoCloseable {
         DataDirectory directory = keep(DataDirectory.open(path));
         LogStore logs = keep(new RocksLogStore(directory.logPath()));
         KvStore data = keep(DatabaseRepair.open(
-                directory.dataPath(),
-                DataMemory.ofCache(MemoryBudget.blockCacheBytes()),
-                directory::usableBytes,
-                RegionCopy::copy));
+                directory.dataPath(), MemoryBudget.serverData(), directory::usableBytes, RegionCopy::copy));
         directories.add(directory);
         stores.add(new SurvivingStore(
                 path.toString(),

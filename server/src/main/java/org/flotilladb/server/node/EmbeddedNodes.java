@@ -31,7 +31,7 @@ import org.flotilladb.region.store.recovery.RegionCopy;
  */
 public final class EmbeddedNodes implements EmbeddedNodeProvider {
     /** The memory of all Stores of a database. */
-    private static final DataMemory DATA_MEMORY = new DataMemory(64L << 20, 128L << 20);
+    private static final DataMemory DATA_MEMORY = new DataMemory(192L << 20, 128L << 20);
 
     /**
      * Short, because no client can lose its connection: all clients are in this process, and garbage collection keeps

@@ -1,7 +1,8 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.region.group.LogMemory;
+import java.util.OptionalLong;
 import org.flotilladb.region.storage.rocksdb.DataMemory;
+import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.common.LogSettings;
 import org.flotilladb.server.node.join.NodeStartException;
 
@@ -14,16 +15,21 @@ import org.flotilladb.server.node.join.NodeStartException;
  * @param networkThreads event loops for connections
  */
 record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThreads) {
-    /** The size of the write buffers of the Raft logs, which is not configurable. */
-    private static final long LOG_BUFFERS_BYTES = 32L << 20;
-
     private static final long MIN_MEMORY_BYTES = 64L << 20;
     private static final long MIN_DISK_BYTES = 1L << 30;
     private static final int MAX_THREADS = 64;
 
-    /** Returns the limits of a server process with a block cache of this size. */
-    static NodeLimits ofServer(long cacheBytes) {
-        return new NodeLimits(DataMemory.ofCache(cacheBytes), LogMemory.DEFAULT_MAX_BYTES, 0, 2);
+    /**
+     * Returns the limits of a server process.
+     *
+     * @param cacheBytes the size of the block cache; empty for a size that suits the machine
+     */
+    static NodeLimits ofServer(OptionalLong cacheBytes) {
+        DataMemory data = MemoryBudget.serverData();
+        if (cacheBytes.isPresent()) {
+            data = new DataMemory(cacheBytes.getAsLong() + data.writeBufferBytes(), data.writeBufferBytes());
+        }
+        return new NodeLimits(data, MemoryBudget.logBytes(), 0, 2);
     }
 
     /**
@@ -45,8 +51,9 @@ record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThr
             throw new NodeStartException(
                     "NETWORK_THREADS must be from 1 to " + MAX_THREADS + ", it is " + networkThreads + ".");
         }
-        long half = (memoryBytes - LOG_BUFFERS_BYTES) / 2;
-        return new NodeLimits(new DataMemory(half, half), MemoryBudget.logBytes(), diskBytes, (int) networkThreads);
+        return new NodeLimits(
+                DataMemory.of(memoryBytes - RocksLogStore.MEMORY_BYTES), MemoryBudget.logBytes(), diskBytes, (int)
+                        networkThreads);
     }
 
     LogSettings logs() {

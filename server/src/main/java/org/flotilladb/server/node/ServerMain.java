@@ -21,7 +21,7 @@ public final class ServerMain {
      * @param cacheBytes the size of the block cache; empty for a size that suits the machine
      */
     public static int run(NodeOptions options, OptionalLong cacheBytes) {
-        NodeLimits limits = NodeLimits.ofServer(cacheBytes.orElseGet(MemoryBudget::blockCacheBytes));
+        NodeLimits limits = NodeLimits.ofServer(cacheBytes);
         StopSignal stopSignal = new StopSignal();
         ServerNode node = start(options, limits, stopSignal);
         if (node == null) {

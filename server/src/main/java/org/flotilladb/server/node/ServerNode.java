@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -112,7 +113,7 @@ public final class ServerNode implements AutoCloseable {
      * @throws NodeStartException with a message for the user
      */
     public static ServerNode start(NodeOptions options, Consumer<String> fatal, Consumer<String> notice) {
-        return start(options, NodeLimits.ofServer(MemoryBudget.blockCacheBytes()), fatal, notice);
+        return start(options, NodeLimits.ofServer(OptionalLong.empty()), fatal, notice);
     }
 
     /** Starts the node with limits for its memory, disk space and threads. */

@@ -19,7 +19,6 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.LRUCache;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -31,6 +30,7 @@ import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +45,7 @@ public final class RocksKvStore implements KvStore {
     private static final Family[] FAMILIES = Family.values();
 
     static {
-        RocksDB.loadLibrary();
+        NativeLibrary.load();
     }
 
     private final String where;
@@ -93,13 +93,15 @@ public final class RocksKvStore implements KvStore {
         files = env == null ? directory : null;
         users = new CloseGuard("data", where);
         collections = new SstStaging(directory.resolveSibling(directory.getFileName() + ".incoming"), env);
+        Cache cache = own(DataMemory.newCache(memory.totalBytes()));
         DBOptions options = own(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
                 .setMaxTotalWalSize(256L << 20)
-                .setDbWriteBufferSize(memory.writeBufferBytes())
+                // Without stalls: an open cursor keeps its write buffers, so a writer could wait for its own cursor.
+                .setWriteBufferManager(own(new WriteBufferManager(memory.writeBufferBytes(), cache, false)))
                 .setMaxBackgroundJobs(2)
                 .setMaxFileOpeningThreads(OpeningThreads.of(directory))
                 .setBytesPerSync(1 << 20)
@@ -107,13 +109,11 @@ public final class RocksKvStore implements KvStore {
         if (env != null) {
             options.setEnv(env);
         }
-        Cache cache = own(new LRUCache(memory.cacheBytes()));
         BloomFilter bloom = own(new BloomFilter(10, false));
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, own(new ColumnFamilyOptions())));
         for (Family family : FAMILIES) {
-            BlockBasedTableConfig table = new BlockBasedTableConfig()
-                    .setBlockCache(cache)
+            BlockBasedTableConfig table = DataMemory.tablesIn(cache)
                     .setFilterPolicy(bloom)
                     .setBlockSize(16 << 10)
                     .setFormatVersion(5);
@@ -511,7 +511,11 @@ public final class RocksKvStore implements KvStore {
         private final List<Change> changes = new ArrayList<>();
 
         WriteBatch toWriteBatch() throws RocksDBException {
-            WriteBatch batch = new WriteBatch();
+            long sizeBytes = 0;
+            for (Change change : changes) {
+                sizeBytes += change.key.length + (change.value == null ? 0 : change.value.length);
+            }
+            WriteBatch batch = MallocArenas.newBatch(sizeBytes);
             for (Change change : changes) {
                 ColumnFamilyHandle handle = handles[change.family.ordinal()];
                 if (change.end != null) {

@@ -12,6 +12,7 @@ import org.flotilladb.raft.EntryType;
 import org.flotilladb.raft.HardState;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.StorageException;
+import org.rocksdb.Cache;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Env;
@@ -43,14 +44,20 @@ public final class RocksLogStore implements LogStore {
     /** The amount of log before the first file can be reused. Until then, each synced write takes twice as long. */
     private static final long WRITE_BUFFER_BYTES = 16L << 20;
 
+    private static final long CACHE_BYTES = 2L << 20;
+
+    /** The memory outside the heap: a write buffer that fills, one that is written to a file, and the cache. */
+    public static final long MEMORY_BYTES = 2 * WRITE_BUFFER_BYTES + CACHE_BYTES;
+
     /** Entries are rarely read from this database, and most are deleted before they would be compacted. */
     private static final int MERGED_FILES = 8;
 
     static {
-        RocksDB.loadLibrary();
+        NativeLibrary.load();
     }
 
     private final String where;
+    private final Cache cache = DataMemory.newCache(CACHE_BYTES);
     private final Options options;
     private final RocksDB db;
     private final WriteOptions synced = new WriteOptions().setSync(true);
@@ -111,6 +118,7 @@ public final class RocksLogStore implements LogStore {
                 .setKeepLogFileNum(3)
                 .setRecycleLogFileNum(4)
                 .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
+                .setTableFormatConfig(DataMemory.tablesIn(cache))
                 .setWriteBufferSize(writeBufferBytes)
                 .setMaxTotalWalSize(2 * writeBufferBytes)
                 .setLevel0FileNumCompactionTrigger(MERGED_FILES)
@@ -266,7 +274,7 @@ public final class RocksLogStore implements LogStore {
     @Override
     public void write(LogBatch batch, boolean sync) {
         int slot = users.enter();
-        try (WriteBatch writes = new WriteBatch()) {
+        try (WriteBatch writes = MallocArenas.newBatch(((Batch) batch).entriesBytes)) {
             for (Change change : ((Batch) batch).changes) {
                 change.addTo(writes);
             }
@@ -386,6 +394,7 @@ public final class RocksLogStore implements LogStore {
         unsynced.close();
         beside.close();
         options.close();
+        cache.close();
     }
 
     private long lastIndex(long groupId) {
@@ -404,6 +413,7 @@ public final class RocksLogStore implements LogStore {
 
     private final class Batch implements LogBatch {
         private final List<Change> changes = new ArrayList<>();
+        private long entriesBytes;
 
         @Override
         public void append(long groupId, List<Entry> entries) {
@@ -411,6 +421,9 @@ public final class RocksLogStore implements LogStore {
                 return;
             }
             List<Entry> copy = List.copyOf(entries);
+            for (Entry entry : copy) {
+                entriesBytes += entry.data().length;
+            }
             changes.add(writes -> {
                 for (Entry entry : copy) {
                     byte[] value = ByteBuffer.allocate(ENTRY_HEADER_BYTES + entry.data().length)
