@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -103,6 +104,18 @@ class NativeLibraryTest {
         assertNotEquals(0, Files.getLastModifiedTime(shared).toMillis(), "the directory was used");
         assertEquals(1, shared.toFile().list().length);
         assertEquals("mapped".length(), Files.size(mapped));
+    }
+
+    @Test
+    void installedLibraryNeedsNoTemporaryDirectory() throws IOException {
+        String name = Environment.getJniLibraryFileName("rocksdb");
+        try (InputStream library = Environment.class.getResourceAsStream("/" + name)) {
+            Files.copy(library, folder.resolve(name));
+        }
+        Files.delete(temporary);
+        List<String> command = command("db");
+        command.add(1, "-Djava.library.path=" + folder);
+        run(0, command);
     }
 
     @Test
