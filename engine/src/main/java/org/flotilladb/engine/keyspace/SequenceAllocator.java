@@ -25,7 +25,7 @@ public interface SequenceAllocator {
     Answer take(byte[] key, Values supply, long token, int count, Long atLeast);
 
     /**
-     * Checks that nobody has taken values after those of a ticket.
+     * Checks that no caller has taken values after those of a ticket.
      *
      * @param unusedFrom the first of the values that the caller gives back, or null
      * @return the ticket of the caller's remaining values, or 0 if the check has failed

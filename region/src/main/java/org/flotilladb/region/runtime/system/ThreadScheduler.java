@@ -29,7 +29,7 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         pool.setRejectedExecutionHandler((task, executor) -> LOG.debug("Dropping a task: {} is closed", name));
     }
 
-    /** Sets who ends the calls that wait for a task after an Error. Without this they would wait for ever. */
+    /** Sets the listener that ends the calls that wait for a task after an Error. */
     public void onError(Consumer<Error> listener) {
         onError = listener;
     }
