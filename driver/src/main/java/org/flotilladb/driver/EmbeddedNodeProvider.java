@@ -43,7 +43,7 @@ public interface EmbeddedNodeProvider {
         throw new SQLException(
                 "The flotilla-server on the class path cannot run a node inside an application: use the same version of"
                         + " flotilla-server and flotilla-driver.",
-                "0A000",
+                "HYC00",
                 50100);
     }
 }

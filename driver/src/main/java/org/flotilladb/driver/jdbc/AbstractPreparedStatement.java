@@ -4,6 +4,7 @@ import java.io.InputStream;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 
 /** The base class of prepared statements. It rejects the methods with an SQL text. */
 abstract class AbstractPreparedStatement extends FlotillaStatement implements PreparedStatement {
@@ -14,7 +15,7 @@ abstract class AbstractPreparedStatement extends FlotillaStatement implements Pr
     @Override
     @Deprecated
     public void setUnicodeStream(int a, InputStream b, int c) throws SQLException {
-        throw new SQLException("Streams of this kind are not supported: use setCharacterStream.", "0A000");
+        throw new SQLFeatureNotSupportedException("Streams of this kind are not supported: use setCharacterStream.", "HYC00");
     }
 
     private static SQLException sqlNotAllowed() {

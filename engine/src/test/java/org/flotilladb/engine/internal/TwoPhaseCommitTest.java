@@ -24,7 +24,7 @@ class TwoPhaseCommitTest {
         try (SqlFixture fixture = new SqlFixture()) {
             SqlSession session = fixture.session();
             run(session, "CREATE TABLE t (id INT)", "SET AUTOCOMMIT OFF", "INSERT INTO t VALUES (1)");
-            assertEquals("0A000", fails(session, sql).getSQLState());
+            assertEquals("HYC00", fails(session, sql).getSQLState());
             run(session, "COMMIT");
             check(fixture.session(), "SELECT id FROM t", "1");
         }

@@ -11,6 +11,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -38,6 +39,29 @@ class ConnectionPoolsTest {
                 ResultSet rows = statement.executeQuery("SELECT 1")) {
             rows.next();
             return rows.getInt(1);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("deprecation")
+    void hikariKeepsConnectionAfterRefusals() throws SQLException {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(URL);
+            pool.setMaximumPoolSize(1);
+            try (Connection connection = pool.getConnection();
+                    Statement statement = connection.createStatement();
+                    PreparedStatement prepared = connection.prepareStatement("SELECT ?")) {
+                for (String refused : List.of(
+                        "PREPARE COMMIT one",
+                        "SET EXCLUSIVE 1",
+                        "CREATE MATERIALIZED VIEW v AS SELECT 1",
+                        "CREATE LINKED TABLE other('', 'jdbc:unknown:x', '', '', 'T')")) {
+                    assertThrows(SQLException.class, () -> statement.execute(refused));
+                    assertFalse(connection.isClosed(), refused);
+                }
+                assertThrows(SQLException.class, () -> prepared.setUnicodeStream(1, null, 0));
+                assertEquals(1, one(connection));
+            }
         }
     }
 

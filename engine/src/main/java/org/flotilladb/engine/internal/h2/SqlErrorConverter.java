@@ -132,7 +132,7 @@ public final class SqlErrorConverter {
         return new SQLException(
                 "PREPARE COMMIT is not supported: a crash would roll the prepared transaction back. It is still"
                         + " open; end it with COMMIT or ROLLBACK.",
-                "0A000",
+                "HYC00",
                 ErrorCode.FEATURE_NOT_SUPPORTED_1);
     }
 
