@@ -9,8 +9,8 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.autoconfigure.orm.jpa.DataJpaTest;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** A test as the documentation of Spring Boot shows it, without anything about the database. */
-@DataJpaTest
+/** A test as the documentation of Spring Boot shows it. The URL is that of production, whose variables are unset. */
+@DataJpaTest(properties = "spring.datasource.url=jdbc:flotilla:node:${HARBOR_DATA};LISTEN=${HARBOR_ADDRESS}")
 class BoatsTest {
     @Autowired
     private Boats boats;
