@@ -16,7 +16,8 @@
     <!-- The two libraries that stay outside the jar. -->
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- The scope keeps it out of the published pom. -->
+    <!-- The scope keeps these out of the published pom. -->
+    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -96,7 +97,6 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <manifestEntries>
-                    <Automatic-Module-Name>org.flotilladb</Automatic-Module-Name>
                     <Implementation-Title>Flotilla</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
                   </manifestEntries>
@@ -105,6 +105,21 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
+        <executions><execution><id>module-info</id><phase>package</phase><goals><goal>exec</goal></goals></execution></executions>
+        <configuration>
+          <executable>${java.home}/bin/java</executable>
+          <classpathScope>test</classpathScope>
+          <arguments>
+            <argument>-XX:TieredStopAtLevel=1</argument>
+            <argument>-classpath</argument>
+            <classpath><dependency>org.ow2.asm:asm</dependency></classpath>
+            <argument>${project.basedir}/src/build/AddModuleInfo.java</argument>
+            <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
+          </arguments>
+        </configuration>
       </plugin>
       <plugin>
         <!-- After shading: the published pom has no parent, and only the dependencies outside the jar. -->

@@ -21,7 +21,7 @@
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- For the classes that Flyway, Liquibase and Spring Boot find in our jar. An application without them needs neither. -->
+    <!-- For the classes that Flyway, Liquibase, Quarkus and Spring Boot find in our jar. An application without them needs none. -->
     <dependency>
       <groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><scope>provided</scope><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
@@ -30,6 +30,7 @@
       <groupId>org.liquibase</groupId><artifactId>liquibase-core</artifactId><scope>provided</scope><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -11,6 +11,7 @@ import javax.sql.PooledConnection;
 import javax.sql.XADataSource;
 import org.flotilladb.driver.DataSourceNodes;
 import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.driver.ExposedRegistration;
 import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
 
 /**
@@ -21,6 +22,10 @@ import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
  * that used it are closed, or until the process ends.
  */
 public final class FlotillaDataSource implements DataSource, ConnectionPoolDataSource, AutoCloseable {
+    static {
+        ExposedRegistration.register();
+    }
+
     private final Properties settings = new Properties();
     private final DataSourceNodes nodes = new DataSourceNodes();
     private String url;

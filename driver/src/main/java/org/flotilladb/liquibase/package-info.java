@@ -1,2 +1,2 @@
-/** The plug-in for Liquibase. */
+/** The plug-ins for Liquibase. */
 package org.flotilladb.liquibase;

@@ -25,6 +25,8 @@ public final class H2ClassNames {
             Pattern.compile("(?<![\\w.])" + Pattern.quote(OTHER) + "((?:[a-z][a-z0-9]*\\.)*+(?:[A-Z]\\w*|\\*))");
 
     static {
+        // With the one jar on the module path, the interfaces of triggers may be on the class path.
+        H2ClassNames.class.getModule().addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
         JdbcUtils.addClassFactory(new Utils.ClassFactory() {
             @Override
             public boolean match(String name) {

@@ -1,0 +1,3 @@
+module harbor {
+    requires java.sql;
+}

@@ -1,0 +1,6 @@
+module triggers {
+    requires com.h2database;
+    requires java.sql;
+
+    exports triggers;
+}
