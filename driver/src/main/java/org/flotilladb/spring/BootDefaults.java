@@ -13,7 +13,9 @@ public final class BootDefaults
         implements ApplicationContextInitializer<ConfigurableApplicationContext>, BeanFactoryPostProcessor {
     static {
         // A modular application may leave the jars of Spring that it does not name on the class path.
-        BootDefaults.class.getModule().addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
+        BootDefaults.class
+                .getModule()
+                .addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
     }
 
     @Override

@@ -26,7 +26,8 @@ import org.springframework.core.env.Environment;
  * <p>Beans are recognized by the names of their classes, which may be absent, or in other packages in Spring Boot 3 and 4.
  */
 record DataSourceDefaults(ConfigurableListableBeanFactory beans) implements BeanPostProcessor {
-    private static final Set<String> WITH_DRIVER = Set.of("DataSourceProperties", "FlywayProperties", "LiquibaseProperties");
+    private static final Set<String> WITH_DRIVER =
+            Set.of("DataSourceProperties", "FlywayProperties", "LiquibaseProperties");
     private static final String DDL_AUTO = "hibernate.hbm2ddl.auto";
 
     @Override
@@ -111,7 +112,8 @@ record DataSourceDefaults(ConfigurableListableBeanFactory beans) implements Bean
     private static boolean isOneOf(Object bean, Set<String> classesOfSpring) {
         for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
             String name = type.getName();
-            if (name.startsWith("org.springframework.") && classesOfSpring.contains(name.substring(name.lastIndexOf('.') + 1))) {
+            if (name.startsWith("org.springframework.")
+                    && classesOfSpring.contains(name.substring(name.lastIndexOf('.') + 1))) {
                 return true;
             }
         }

@@ -29,7 +29,9 @@ final class TestDatabaseFallback {
     }
 
     private static boolean isReplacement(String name, BeanDefinition definition) {
-        return String.valueOf(definition.getBeanClassName()).endsWith(".TestDatabaseAutoConfiguration$EmbeddedDataSourceFactoryBean")
-                || (name.equals("dataSource") && String.valueOf(definition.getFactoryBeanName()).endsWith(".TestDatabaseAutoConfiguration"));
+        return String.valueOf(definition.getBeanClassName())
+                        .endsWith(".TestDatabaseAutoConfiguration$EmbeddedDataSourceFactoryBean")
+                || (name.equals("dataSource")
+                        && String.valueOf(definition.getFactoryBeanName()).endsWith(".TestDatabaseAutoConfiguration"));
     }
 }

@@ -15,7 +15,8 @@ abstract class AbstractPreparedStatement extends FlotillaStatement implements Pr
     @Override
     @Deprecated
     public void setUnicodeStream(int a, InputStream b, int c) throws SQLException {
-        throw new SQLFeatureNotSupportedException("Streams of this kind are not supported: use setCharacterStream.", "HYC00");
+        throw new SQLFeatureNotSupportedException(
+                "Streams of this kind are not supported: use setCharacterStream.", "HYC00");
     }
 
     private static SQLException sqlNotAllowed() {

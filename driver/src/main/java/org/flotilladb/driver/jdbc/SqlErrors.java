@@ -27,10 +27,13 @@ final class SqlErrors {
                 return new SQLDataException(cause.getMessage(), "22000", ErrorCode.IO_EXCEPTION_1, e);
             }
             // The brackets keep the build of the one jar from relocating the name.
-            if (cause instanceof NoClassDefFoundError && String.valueOf(cause.getMessage()).matches("org[/]h2/.*")) {
+            if (cause instanceof NoClassDefFoundError
+                    && String.valueOf(cause.getMessage()).matches("org[/]h2/.*")) {
                 return new SQLException(
                         "The class " + cause.getMessage() + " is missing: add com.h2database:h2 to the application.",
-                        e.getSQLState(), e.getErrorCode(), e);
+                        e.getSQLState(),
+                        e.getErrorCode(),
+                        e);
             }
         }
         String state = e.getSQLState();
@@ -56,7 +59,8 @@ final class SqlErrors {
                 e instanceof SQLTransientConnectionException
                         ? e
                         : new SQLTransientConnectionException(e.getMessage(), state, e.getErrorCode(), e);
-            // These come from a linked database or a Java function. HikariCP would close this connection, which is usable.
+            // These come from a linked database or a Java function. HikariCP would close this connection, which is
+            // usable.
             case "08001", "0A000" -> new SQLException(e.getMessage(), "38000", e.getErrorCode(), e);
             default -> e;
         };

@@ -61,7 +61,7 @@ class ReferencePageTest {
                 for (Path file :
                         files.filter(each -> each.toString().endsWith(".java")).toList()) {
                     states.addAll(found(
-                            Files.readString(file), "\"((?:0[0-9]|2[258]|38|40|42(?=5)|5[3457]|H[YZ])[0-9A-Z]{3})\""));
+                            Files.readString(file), "\"((?:0[0-9]|2[2578]|38|40|42(?=5)|5[3457]|H[YZ])[0-9A-Z]{3})\""));
                 }
             }
         }

@@ -31,7 +31,11 @@ class FrameworkSnippetsTest {
                 .map(snippet -> snippet.group(1))
                 .toList();
         assertFalse(snippets.isEmpty());
-        assertEquals(List.of(), snippets.stream().filter(snippet -> sources.indexOf(withoutSpaces(snippet)) < 0).toList());
+        assertEquals(
+                List.of(),
+                snippets.stream()
+                        .filter(snippet -> sources.indexOf(withoutSpaces(snippet)) < 0)
+                        .toList());
     }
 
     private static String withoutSpaces(String text) {

@@ -46,8 +46,11 @@ class ModuleDependencyTest {
     private static final String ENGINE = "org.flotilladb.engine..";
     private static final String SERVER = "org.flotilladb.server.node..";
     private static final String CLI = "org.flotilladb.server.cli..";
-    private static final List<String> INTEGRATIONS =
-            List.of("org.flotilladb.spring..", "org.flotilladb.flyway..", "org.flotilladb.liquibase..", "org.flotilladb.quarkus..");
+    private static final List<String> INTEGRATIONS = List.of(
+            "org.flotilladb.spring..",
+            "org.flotilladb.flyway..",
+            "org.flotilladb.liquibase..",
+            "org.flotilladb.quarkus..");
     private static final String SPRING = "org.springframework..";
     private static final String FLYWAY = "org.flywaydb..";
     private static final String LIQUIBASE = "liquibase..";
@@ -254,7 +257,17 @@ class ModuleDependencyTest {
                         "driver",
                         List.of("org.flotilladb", "org.flotilladb.driver.."),
                         List.of(ENGINE, REGION, PROTO, PROTOBUF, "org.h2..", SLF4J)),
-                new Module("integrations", INTEGRATIONS, List.of("org.flotilladb", "org.flotilladb.driver", SPRING, FLYWAY, LIQUIBASE, "io.smallrye.config", "org.eclipse.microprofile.config..")),
+                new Module(
+                        "integrations",
+                        INTEGRATIONS,
+                        List.of(
+                                "org.flotilladb",
+                                "org.flotilladb.driver",
+                                SPRING,
+                                FLYWAY,
+                                LIQUIBASE,
+                                "io.smallrye.config",
+                                "org.eclipse.microprofile.config..")),
                 new Module(
                         "server",
                         List.of(SERVER),

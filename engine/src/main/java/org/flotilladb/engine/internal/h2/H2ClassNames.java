@@ -26,7 +26,9 @@ public final class H2ClassNames {
 
     static {
         // With the one jar on the module path, the interfaces of triggers may be on the class path.
-        H2ClassNames.class.getModule().addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
+        H2ClassNames.class
+                .getModule()
+                .addReads(ClassLoader.getSystemClassLoader().getUnnamedModule());
         JdbcUtils.addClassFactory(new Utils.ClassFactory() {
             @Override
             public boolean match(String name) {
