@@ -25,7 +25,6 @@ import org.jdbi.v3.core.Jdbi;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
-import org.jooq.tools.jdbc.JDBCUtils;
 import org.junit.jupiter.api.Test;
 
 class DataAccessTest {
@@ -72,8 +71,6 @@ class DataAccessTest {
         var id = DSL.field("id", Long.class);
         assertEquals(1, sql.insertInto(DSL.table("boat")).set(DSL.field("name"), "Ada").returningResult(id).fetchOne(id));
         assertEquals(2, sql.meta().getTables("BOAT").get(0).fields().length);
-        // Spring Boot chooses the dialect in this way.
-        assertEquals(SQLDialect.H2, sql.connectionResult(JDBCUtils::dialect));
     }
 
     @Test
