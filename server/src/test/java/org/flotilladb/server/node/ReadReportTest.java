@@ -55,10 +55,12 @@ class ReadReportTest {
 
     @Test
     void readCommittedQueryUsesReplicaLease() throws Exception {
-        int leader = leader();
         for (int i = 0; i < 3; i++) {
-            String replica = i == leader ? "by the leader " : "by the replica lease of ";
-            await(CONNECTIONS.get(i), "the newest versions, " + replica + addresses.get(i));
+            String replica;
+            do {
+                // The leader may change while the replica waits for its lease.
+                replica = i == leader() ? "by the leader " : "by the replica lease of ";
+            } while (!value(CONNECTIONS.get(i), QUERY).contains("the newest versions, " + replica + addresses.get(i)));
         }
     }
 

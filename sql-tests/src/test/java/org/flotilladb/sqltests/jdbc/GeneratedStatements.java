@@ -251,7 +251,9 @@ public final class GeneratedStatements {
     /** Returns the statement with other names, comments and white space. All statements get the same names. */
     static String vary(String sql, Random random) {
         Supplier<String> gap = () -> random.nextInt(3) == 0 ? GAPS[random.nextInt(GAPS.length)] : " ";
-        String text = Stream.of(sql.split(" ")).map(word -> gap.get() + word).collect(Collectors.joining());
+        String text = Stream.of(sql.split(" "))
+                .map(word -> gap.get() + word + (word.endsWith("/") ? " " : ""))
+                .collect(Collectors.joining());
         return NAME.matcher(text).replaceAll(name -> Matcher.quoteReplacement(NAMES.get(name.group())))
                 + (random.nextBoolean() ? ";" : "")
                 + gap.get();

@@ -161,6 +161,11 @@ class StatementComparisonTest {
                         ? h2.atomicOutcome(step.session, step.sql)
                         : h2.outcome(step.session, step.sql);
                 assertTrue(i >= fixed || !expected.startsWith("error"), step.sql + ": " + expected);
+                if (expected.equals("error HY000")) {
+                    // An internal error: after a failed ALTER TABLE, H2's views may refer to the dropped copy of the
+                    // table.
+                    return null;
+                }
                 String repair = GeneratedStatements.repairOfH2(step.sql, expected);
                 if (repair != null) {
                     h2.outcome(step.session, repair);
