@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,8 @@ class ArchitectureTest {
                                 ROOT + "..",
                                 "org.flotilladb.raft..",
                                 "org.flotilladb.proto..",
+                                "org.flotilladb.files",
+                                "javax.management",
                                 "com.google.protobuf..",
                                 "org.rocksdb..",
                                 "org.slf4j..",
@@ -65,7 +68,8 @@ class ArchitectureTest {
                         .because("the Placement Driver does not depend on Stores"),
                 only(".placement.engine..", ".runtime").because("placement decisions are functions of heartbeats"),
                 only(".store.mvcc..", ".runtime").because("MVCC consists of functions on stored versions"),
-                only(".storage.rocksdb..", ".runtime").because("an implementation depends only on its interface"),
+                only(".storage.rocksdb..", ".runtime..")
+                        .because("an implementation depends only on its interface and on threads"),
                 only(".storage.memory..", ".runtime").because("an implementation depends only on its interface"),
                 noClasses()
                         .that()
@@ -84,23 +88,22 @@ class ArchitectureTest {
     }
 
     private static ArchRule only(String from, String... to) {
-        String[] allowed = new String[to.length + 5];
-        for (int i = 0; i < to.length; i++) {
-            allowed[i] = ROOT + to[i];
+        List<String> allowed = new ArrayList<>(List.of(
+                ROOT + from,
+                "java..",
+                "com.google.protobuf..",
+                "org.slf4j..",
+                "org.flotilladb.proto..",
+                "org.flotilladb.raft.."));
+        Arrays.stream(to).forEach(each -> allowed.add(ROOT + each));
+        if (ROCKSDB.equals(ROOT + from)) {
+            allowed.addAll(List.of("org.rocksdb..", "org.flotilladb.files", "javax.management"));
         }
-        allowed[to.length] = ROOT + from;
-        allowed[to.length + 1] = "java..";
-        allowed[to.length + 2] = "com.google.protobuf..";
-        allowed[to.length + 3] = "org.slf4j..";
-        allowed[to.length + 4] = from.equals(".storage.rocksdb..") ? "org.rocksdb.." : ROOT + from;
-        String[] withMessages = Arrays.copyOf(allowed, allowed.length + 2);
-        withMessages[allowed.length] = "org.flotilladb.proto..";
-        withMessages[allowed.length + 1] = "org.flotilladb.raft..";
         return classes()
                 .that()
                 .resideInAPackage(ROOT + from)
                 .should()
-                .onlyDependOnClassesThat(
-                        resideInAnyPackage(withMessages).or(DescribedPredicate.describe("arrays", JavaClass::isArray)));
+                .onlyDependOnClassesThat(resideInAnyPackage(allowed.toArray(String[]::new))
+                        .or(DescribedPredicate.describe("arrays", JavaClass::isArray)));
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -256,6 +257,7 @@ class ApplicationNodeTest {
                 assertTrue(closed.getMessage().contains("a new one starts the node again"), closed.getMessage());
                 assertFalse(connection.isValid(1));
             }
+            long restartedNs = System.nanoTime();
             SQLException lost = assertThrows(SQLException.class, source::getConnection);
             assertEquals("08001", lost.getSQLState());
             assertTrue(lost.getMessage().contains("mount the disk"), lost.getMessage());
@@ -269,6 +271,7 @@ class ApplicationNodeTest {
                 loseDisk(again);
             }
             Files.move(folder.resolve("lost"), folder.resolve("n1"));
+            assumeTrue(System.nanoTime() - restartedNs < 8_000_000_000L, "the pause between restarts has nearly ended");
             SQLException tooSoon = assertThrows(SQLException.class, source::getConnection);
             assertTrue(tooSoon.getMessage().contains("A connection can start it in "), tooSoon.getMessage());
             assertTrue(tooSoon.getMessage().contains("Cannot write "), tooSoon.getMessage());

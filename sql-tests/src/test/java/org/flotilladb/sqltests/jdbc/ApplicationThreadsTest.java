@@ -30,6 +30,7 @@ public class ApplicationThreadsTest {
     private Path folder;
 
     /** Writes a row at each depth of the stack. */
+    @SuppressWarnings("InfiniteRecursion")
     public static int descend(Connection connection) throws SQLException {
         run(connection, "UPDATE t SET n = n + 1 WHERE id = 0");
         return descend(connection) + 1;
