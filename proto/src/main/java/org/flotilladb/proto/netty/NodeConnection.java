@@ -2,7 +2,6 @@ package org.flotilladb.proto.netty;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
@@ -11,11 +10,14 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.EncoderException;
 import io.netty.util.Timeout;
+import io.netty.util.concurrent.Future;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +53,7 @@ final class NodeConnection {
 
     private final NettyTransport transport;
     private final String address;
+    private final BackgroundNameResolver names;
     private final ConcurrentHashMap<Long, PendingRequest> pending = new ConcurrentHashMap<>();
     /** Requests that wait for the handshake. Guarded by this. */
     private final List<PendingRequest> waiting = new ArrayList<>();
@@ -67,6 +70,11 @@ final class NodeConnection {
     private Failure lastFailure = new Failure(Failure.Kind.NOT_SENT, "");
 
     NodeConnection(NettyTransport transport, String address) {
+        this(transport, address, NAMES);
+    }
+
+    NodeConnection(NettyTransport transport, String address, BackgroundNameResolver names) {
+        this.names = names;
         this.transport = transport;
         this.address = address;
     }
@@ -190,15 +198,34 @@ final class NodeConnection {
             }
             connecting = true;
         }
-        ChannelFuture connected;
         try {
-            connected = bootstrap().connect(target());
+            Future<List<InetSocketAddress>> resolved =
+                    names.getResolver(transport.threads().group().next()).resolveAll(target());
+            resolved.addListener(done -> {
+                if (done.isSuccess()) {
+                    // The addresses may be those of several nodes, and one of them may accept connections without being
+                    // of use.
+                    List<InetSocketAddress> all = new ArrayList<>(resolved.getNow());
+                    Collections.shuffle(all);
+                    connectToAny(all.iterator());
+                } else {
+                    down(null, new Failure(Failure.Kind.NOT_SENT, reason(done.cause())));
+                }
+            });
         } catch (RuntimeException e) {
             down(null, new Failure(Failure.Kind.NOT_SENT, String.valueOf(e.getMessage())));
-            return;
         }
-        connected.addListener(done -> {
-            if (!done.isSuccess()) {
+    }
+
+    /** Tries the addresses of a name one after the other. The node may listen on only one of them. */
+    private void connectToAny(Iterator<InetSocketAddress> addresses) {
+        bootstrap().connect(addresses.next()).addListener(done -> {
+            if (done.isSuccess()) {
+                return;
+            }
+            if (addresses.hasNext() && !transport.isClosed()) {
+                connectToAny(addresses);
+            } else {
                 down(null, new Failure(Failure.Kind.NOT_SENT, reason(done.cause())));
             }
         });
@@ -229,7 +256,7 @@ final class NodeConnection {
     private Bootstrap bootstrap() {
         return new Bootstrap()
                 .group(transport.threads().group())
-                .resolver(NAMES)
+                .disableResolver()
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)

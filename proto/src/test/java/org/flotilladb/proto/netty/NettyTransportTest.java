@@ -38,6 +38,7 @@ import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.netty.socket.BackgroundNameResolver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -89,6 +90,24 @@ class NettyTransportTest {
             ofNode.send(address(server), message);
             assertEquals(message, node.messages.poll(LONG_MS, TimeUnit.MILLISECONDS));
             ofNode.close();
+        }
+    }
+
+    @Test
+    void eachAttemptTriesAllAddressesOfAName() throws Exception {
+        InetAddress[] addresses = {InetAddress.getByName("::1"), InetAddress.getByName("127.0.0.1")};
+        BackgroundNameResolver names = new BackgroundNameResolver(host -> addresses);
+        try (NettyServer server = serve(0, new Node())) {
+            for (int i = 1; i <= 16; i++) {
+                NodeConnection connection =
+                        new NodeConnection(transport, "both:" + server.address().getPort(), names);
+                Outcome outcome = new Outcome();
+                PendingRequest request = new PendingRequest(transport.nextId(), STATUS_REQUEST, outcome);
+                connection.register(request, LONG_MS);
+                connection.submit(request);
+                assertEquals(status(i), outcome.get());
+                connection.close();
+            }
         }
     }
 

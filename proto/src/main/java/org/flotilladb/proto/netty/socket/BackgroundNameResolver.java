@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,10 +60,7 @@ public final class BackgroundNameResolver extends AddressResolverGroup<InetSocke
                 Promise<List<InetAddress>> all = executor.newPromise();
                 all.addListener(done -> {
                     if (done.isSuccess()) {
-                        // A host may have an address that this machine cannot reach, so each attempt uses another one.
-                        List<InetAddress> shuffled = new ArrayList<>(all.getNow());
-                        Collections.shuffle(shuffled);
-                        promise.trySuccess(shuffled.get(0));
+                        promise.trySuccess(all.getNow().get(0));
                     } else {
                         promise.tryFailure(done.cause());
                     }
