@@ -27,8 +27,14 @@ public final class ClusterVersion {
     /** Commits over several Regions that are decided by their prewrites. An older release would roll their locks back. */
     public static final int ASYNC_COMMIT = 2;
 
+    /** Heartbeats that announce the end of a Store. */
+    public static final int HAND_OVER = 3;
+
+    /** Clusters whose founders have found each other by discovery. */
+    public static final int DISCOVERY = 3;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 2;
+    public static final int HIGHEST = 3;
 
     private ClusterVersion() {}
 }

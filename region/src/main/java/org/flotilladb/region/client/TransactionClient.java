@@ -92,6 +92,11 @@ public final class TransactionClient {
         return regionClient().environment().local() != null;
     }
 
+    /** The address of the node in this process; empty if there is none. */
+    public String localAddress() {
+        return hasLocalNode() ? regionClient.environment().local().address() : "";
+    }
+
     /** Adds a query to a counter of the node in this process, if there is one. */
     public void countRemoteQuery(String counter) {
         if (hasLocalNode()) {

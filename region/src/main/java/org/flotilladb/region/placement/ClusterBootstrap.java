@@ -1,19 +1,22 @@
 package org.flotilladb.region.placement;
 
 import java.util.List;
+import org.flotilladb.proto.ClusterApplicant;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEpoch;
+import org.flotilladb.region.runtime.KvReader;
+import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.RandomSource;
 
 /**
  * Creates the first entry in the log of the Placement Driver: the IDs of a new cluster and of its Stores, and the first
  * Region.
  */
-final class ClusterBootstrap {
+public final class ClusterBootstrap {
     private static final int REPLICAS = 3;
 
     private ClusterBootstrap() {}
@@ -23,6 +26,32 @@ final class ClusterBootstrap {
      * @param highestVersion the highest cluster version that this node supports
      */
     static PlacementEntry entry(List<String> nodeAddresses, int highestVersion, RandomSource random) {
+        return PlacementEntry.newBuilder()
+                .setInit(init(nodeAddresses, random))
+                // Other initial members may run an older release.
+                .setClusterVersion(nodeAddresses.size() == 1 ? highestVersion : ClusterVersion.INITIAL)
+                .build();
+    }
+
+    /** The initial state of a cluster whose founders have found each other by discovery. */
+    public static ClusterInit of(List<ClusterApplicant> founders, RandomSource random) {
+        return init(founders.stream().map(ClusterApplicant::getAddress).toList(), random)
+                .addAllFounders(founders)
+                .build();
+    }
+
+    /** Writes the state that the Placement Driver of such a cluster has before its first entry. */
+    public static void install(ClusterInit init, KvReader stored, KvBatch batch) {
+        new PlacementState(stored, List.of())
+                .apply(
+                        PlacementEntry.newBuilder()
+                                .setInit(init)
+                                .setClusterVersion(ClusterVersion.DISCOVERY)
+                                .build(),
+                        batch);
+    }
+
+    private static ClusterInit.Builder init(List<String> nodeAddresses, RandomSource random) {
         ClusterInit.Builder cluster = ClusterInit.newBuilder().setClusterId(identity(random));
         Region.Builder first = Region.newBuilder()
                 .setId(1)
@@ -34,11 +63,7 @@ final class ClusterBootstrap {
                 first.addPeers(Peer.newBuilder().setId(i + 1).setStoreId(storeId));
             }
         }
-        return PlacementEntry.newBuilder()
-                .setInit(cluster.setFirstRegion(first))
-                // Other initial members may run an older release.
-                .setClusterVersion(nodeAddresses.size() == 1 ? highestVersion : ClusterVersion.INITIAL)
-                .build();
+        return cluster.setFirstRegion(first);
     }
 
     private static long identity(RandomSource random) {

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.flotilladb.proto.EphemeralLabel;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.LockWaitsRequest;
@@ -21,6 +22,7 @@ import org.flotilladb.proto.StoreChange;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreHeartbeatResponse;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.group.GroupMembership;
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
 final class PlacementLeader {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementLeader.class);
     private static final long PASS_NS = 1_000_000_000L;
+
+    /** While a process waits for the hand-over of its votes. */
+    private static final long HURRIED_PASS_NS = 200_000_000L;
 
     private final PlacementState state;
     private final RegionTable regions;
@@ -130,8 +135,17 @@ final class PlacementLeader {
         if (!leads || nowNs < nextPassNs) {
             return;
         }
-        nextPassNs = nowNs + PASS_NS;
+        nextPassNs = nowNs + (engine.isAnyWaitingToEnd(nowNs) ? HURRIED_PASS_NS : PASS_NS);
         engine.pass(nowNs);
+        for (long storeId : engine.killed(nowNs)) {
+            if (leaseHolds.getAsBoolean() && changing.add(storeId)) {
+                LOG.warn(
+                        "Replacing the peers of Store {} at {}: it is ephemeral and sends no heartbeats",
+                        Long.toHexString(storeId),
+                        state.stores().addressOf(storeId));
+                change(StoreChange.newBuilder().setId(storeId).setState(StoreState.STORE_GONE));
+            }
+        }
         for (long storeId : engine.removable(nowNs)) {
             if (!keepsPlacement(storeId) && changing.add(storeId)) {
                 LOG.info("Removing Store {} from the cluster: it has no peers", Long.toHexString(storeId));
@@ -197,6 +211,9 @@ final class PlacementLeader {
         }
         versions.report(known.getId(), heartbeat.getHighestVersion());
         engine.heartbeat(heartbeat, nowNs);
+        if (heartbeat.getPhase() != StorePhase.PHASE_RUNNING) {
+            nextPassNs = Math.min(nextPassNs, nowNs + HURRIED_PASS_NS);
+        }
         StoreChange.Builder change = StoreChange.newBuilder().setId(known.getId());
         boolean moved = !address.isEmpty()
                 && address.length() <= StoreRegistry.MAX_ADDRESS_CHARS
@@ -222,6 +239,7 @@ final class PlacementLeader {
                 .setPlacement(state.members())
                 .setPlacementIndex(members.committed())
                 .setPlacementTerm(members.committedTerm())
+                .setHandOver(engine.handOverState(known.getId(), state.members(), nowNs))
                 .setDrained(engine.isDrained(known.getId()) && !keepsPlacement(known.getId()));
         if (leaseHolds.getAsBoolean()) {
             response.addAllInstructions(engine.instructions(known.getId(), nowNs));
@@ -396,7 +414,7 @@ final class PlacementLeader {
 
     /** Why the Store at the address of a joining node must not be replaced, or null. */
     private PlacementError rejectsReplacement(StoreRecord record, JoinRequest request) {
-        if (!request.getReplaceLost()) {
+        if (!request.getReplaceLost() && !EphemeralLabel.isIn(record.getLabelsList())) {
             return PlacementErrors.refused("address " + request.getAddress() + " has Store "
                     + Long.toHexString(record.getId())
                     + " already: start the node with that Store's directory. If the directory is lost, start the node"

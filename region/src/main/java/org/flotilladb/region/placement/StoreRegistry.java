@@ -74,6 +74,10 @@ final class StoreRegistry {
                     StoreRecord.newBuilder()
                             .setId(cluster.getStoreIds(i))
                             .setAddress(cluster.getNodeAddresses(i))
+                            .addAllLabels(
+                                    i < cluster.getFoundersCount()
+                                            ? cluster.getFounders(i).getLabelsList()
+                                            : List.of())
                             .build());
         }
     }

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
@@ -15,6 +16,7 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.StorePhase;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.RaftGroup;
@@ -72,6 +74,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Store.class);
     private static final int REGISTER_EVERY_TICKS = 5;
     private static final int BEAT_EVERY_TICKS = 10;
+    private static final int ANNOUNCE_END_EVERY_TICKS = 2;
     private static final int COMPACT_EVERY_TICKS = 20;
     private static final int DISK_EVERY_TICKS = 5;
     private static final int FREE_SPACE_EVERY_TICKS = 3000;
@@ -275,6 +278,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         }
         if (ticks % BEAT_EVERY_TICKS == 0) {
             cluster.sendHeartbeat(syncTimes.isSlow(), readSample.take());
+        } else if (ticks % ANNOUNCE_END_EVERY_TICKS == 0) {
+            cluster.announceEnd(syncTimes.isSlow());
         }
         if (ticks % COMPACT_EVERY_TICKS == 0) {
             truncator.truncate();
@@ -568,6 +573,25 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             still.forEach(this::touch);
             left.accept(still.size());
         });
+    }
+
+    /**
+     * Announces the end of the process, so that the Placement Driver moves the votes of this Store. Releases the replica
+     * leases, for which writes would wait when the replicas are gone.
+     */
+    public void enter(StorePhase phase) {
+        loop.submit(() -> {
+            if (stop.isRunning()) {
+                regions.releaseReplicaLeases();
+                cluster.enter(phase);
+                cluster.announceEnd(syncTimes.isSlow());
+            }
+        });
+    }
+
+    /** How far the hand-over has come that {@link #enter} has started. */
+    public HandOverState handOverState() {
+        return cluster.handOverState();
     }
 
     /** Stops the Store after an Error in one of its background tasks, unless the task has only lacked memory. */

@@ -28,24 +28,20 @@ final class SimJoinRequest implements MessageTransport.ResponseHandler {
     private int next;
     private boolean over;
 
-    /** @param token the same one in all incarnations */
+    /** @param join with the same token in all incarnations */
     SimJoinRequest(
             SimNode node,
             MessageTransport transport,
             List<String> addresses,
-            String own,
-            long token,
+            JoinRequest.Builder join,
             Consumer<JoinResponse> joined) {
         this.node = node;
         this.transport = transport;
         this.addresses = addresses;
         this.joined = joined;
         request = Envelope.newBuilder()
-                .setPlacementRequest(PlacementRequest.newBuilder()
-                        .setJoin(JoinRequest.newBuilder()
-                                .setAddress(own)
-                                .setToken(token)
-                                .setHighestVersion(ClusterVersion.HIGHEST)))
+                .setPlacementRequest(
+                        PlacementRequest.newBuilder().setJoin(join.setHighestVersion(ClusterVersion.HIGHEST)))
                 .build();
     }
 

@@ -6,6 +6,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
@@ -140,7 +141,11 @@ final class SimServer {
             store = null;
             SimNode mine = node;
             SimJoinRequest joining = new SimJoinRequest(
-                    node, world.network().transport(address, node), world.addresses(), address, id, joined -> {
+                    node,
+                    world.network().transport(address, node),
+                    world.addresses(),
+                    JoinRequest.newBuilder().setAddress(address).setToken(id),
+                    joined -> {
                         ClusterRecord.join(data, joined);
                         world.faults().add("Store joined");
                         if (mine == node && !mine.dead()) {

@@ -4,14 +4,19 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
+import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.ListOperatorsResponse;
 import org.flotilladb.proto.OperatorStatus;
+import org.flotilladb.proto.PeerRole;
+import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.StoreHeartbeat;
+import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
+import org.flotilladb.region.placement.engine.check.HandOverCheck;
 import org.flotilladb.region.placement.engine.check.LeaderBalance;
 import org.flotilladb.region.placement.engine.check.LeaderCheck;
 import org.flotilladb.region.placement.engine.check.LearnerCheck;
@@ -53,6 +58,9 @@ public final class PlacementEngine {
     private static final long REPORTED_LATELY_NS = 1_000_000_000L;
     private static final int ID_BITS_PER_TERM = 24;
 
+    /** An ephemeral Store is gone after this multiple of the time after which it is unresponsive. */
+    private static final int EPHEMERAL_PATIENCE = 2;
+
     private final ClusterView cluster;
     private final RegionTable regions;
     private final OperatorController operators;
@@ -63,6 +71,7 @@ public final class PlacementEngine {
     private final AdminOperators steering;
     private final MembersCheck members;
     private final LostStoreCheck lostStores;
+    private final HandOverCheck handOver;
     private final ReadDemand readDemand;
     private long patrolled;
 
@@ -77,8 +86,10 @@ public final class PlacementEngine {
         PeerMovePlanner moves = new PeerMovePlanner(cluster, operators, ids);
         PeerColocator gathering = new PeerColocator(cluster, operators, moves, ids);
         readDemand = new ReadDemand(cluster);
+        handOver = new HandOverCheck(cluster, moves, readDemand);
         checks = List.of(
                 new LeaderCheck(cluster, moves),
+                handOver,
                 new ReplicaCheck(cluster, operators, moves),
                 new LearnerCheck(cluster, operators, moves, readDemand),
                 new SplitCheck(ids),
@@ -123,7 +134,7 @@ public final class PlacementEngine {
     public void heartbeat(StoreHeartbeat heartbeat, long nowNs) {
         StoreView store = cluster.store(heartbeat.getStoreId());
         if (store != null) {
-            store.receive(heartbeat, nowNs);
+            cluster.receive(store, heartbeat, nowNs);
             readDemand.receive(heartbeat, nowNs);
         }
     }
@@ -174,7 +185,10 @@ public final class PlacementEngine {
         patrolled = some.size() < PATROL ? 0 : some.get(PATROL - 1).id() + 1;
         if (cluster.policy().balance() && regions.complete()) {
             loadBalance.balance();
-            regionBalance.balance();
+            // A move would remove a replica that the standby of its Region has to copy again.
+            if (operators.count(PlacementOperator.Kind.STANDBY) == 0) {
+                regionBalance.balance();
+            }
             leaderBalance.balance();
         }
     }
@@ -198,7 +212,43 @@ public final class PlacementEngine {
     }
 
     private boolean inNeed(RegionView region) {
-        return region.peers().stream().anyMatch(peer -> cluster.isGone(peer.getStoreId()) || region.corrupt(peer));
+        return region.peers().stream()
+                .anyMatch(peer -> cluster.isGone(peer.getStoreId())
+                        || region.corrupt(peer)
+                        || (peer.getRole() == PeerRole.VOTER && isWaitingToEnd(cluster.store(peer.getStoreId()))));
+    }
+
+    private boolean isWaitingToEnd(StoreView store) {
+        return store.isEnding() && cluster.isRecent(store);
+    }
+
+    /** Whether the process of a Store waits for decisions before it ends. */
+    public boolean isAnyWaitingToEnd(long nowNs) {
+        cluster.at(nowNs);
+        return cluster.stores().stream().anyMatch(this::isWaitingToEnd);
+    }
+
+    /**
+     * Tells a Store whether it must wait before it ends.
+     *
+     * @param placement the members of the Placement Driver
+     */
+    public HandOverState handOverState(long storeId, Region placement, long nowNs) {
+        cluster.at(nowNs);
+        StoreView store = cluster.store(storeId);
+        return store != null && store.isEnding() ? handOver.state(store, placement) : HandOverState.HAND_OVER_NONE;
+    }
+
+    /** Ephemeral Stores that must be declared as gone: they are silent, and all Regions have a majority without them. */
+    public List<Long> killed(long nowNs) {
+        cluster.at(nowNs);
+        long limitNs = EPHEMERAL_PATIENCE * cluster.policy().unresponsiveAfterNs();
+        return cluster.stores().stream()
+                .filter(store -> store.state() != StoreState.STORE_GONE && store.state() != StoreState.STORE_REMOVED)
+                .filter(store -> store.isEphemeral() && store.sinceHeartbeatNs(nowNs) >= limitNs)
+                .filter(store -> lostStores.rejects(store) == null)
+                .map(StoreView::id)
+                .toList();
     }
 
     /** The check of the Placement Driver's own members. */
@@ -238,6 +288,7 @@ public final class PlacementEngine {
             boolean empty = complete && regions.regionCount(store.id()) == 0;
             boolean over = store.state() == StoreState.STORE_GONE
                     || (store.state() == StoreState.STORE_DRAINING && cluster.isUnresponsive(store))
+                    || (store.isLeaving() && store.last().getPhase() == StorePhase.PHASE_STOPPING)
                     || (!store.store().getRegistered()
                             && store.store().getJoinToken() != 0
                             && cluster.isGone(store.id()));
@@ -263,6 +314,7 @@ public final class PlacementEngine {
         for (StoreView store : cluster.stores()) {
             all.add(StoreStatus.newBuilder()
                     .setStore(store.store())
+                    .setEnding(store.isEnding())
                     .setHeard(store.hasHeartbeat())
                     .setSilentMs(store.sinceHeartbeatNs(nowNs) / 1_000_000L)
                     .setRegions(regions.regionCount(store.id()))

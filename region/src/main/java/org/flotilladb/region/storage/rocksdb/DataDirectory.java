@@ -9,6 +9,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
 import java.util.Set;
@@ -46,6 +47,10 @@ public final class DataDirectory implements AutoCloseable {
             IDENTITY + ".new",
             NODES + ".new",
             "lost+found");
+
+    /** All that belongs to a Store, with the identity last. */
+    private static final List<String> STORE_FILES =
+            List.of("JOIN", "data.copied", "data.copying", "data.incoming", "data", "log.mark", LOG, IDENTITY);
 
     private static final int MAX_FILES_NAMED = 3;
     private static final long UPKEEP_INTERVAL_NS = 500_000_000;
@@ -255,6 +260,34 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             return RESERVE_BYTES;
         }
+    }
+
+    /**
+     * Deletes the Store, which has left its cluster. Its databases must be closed. The identity goes last, so that the next start
+     * notices an interrupted deletion.
+     */
+    public void clear() {
+        try {
+            for (String name : STORE_FILES) {
+                Path part = path.resolve(name);
+                if (Files.exists(part)) {
+                    try (Stream<Path> files = Files.walk(part)) {
+                        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                            Files.delete(file);
+                        }
+                    }
+                }
+            }
+            // The files that were allowed next to a database must not make the directory look like a wrong one.
+            Files.createDirectories(logPath());
+        } catch (IOException | UncheckedIOException e) {
+            throw new StorageException(
+                    StorageException.Kind.IO,
+                    "Cannot empty the data directory " + path + ": " + e.getMessage() + ".",
+                    e);
+        }
+        clusterId = 0;
+        storeId = 0;
     }
 
     /** Replaces the id of the cluster after its recovery. Durable on return. */

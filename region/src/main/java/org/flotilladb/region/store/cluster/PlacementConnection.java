@@ -9,6 +9,7 @@ import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.HandOverState;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.KnownCluster;
@@ -28,6 +29,7 @@ import org.flotilladb.proto.RegisterStoreRequest;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreHeartbeatResponse;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.region.runtime.Clock;
@@ -43,7 +45,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Connects a Store with the rest of its cluster. Knows the addresses of all Stores and the members of the Placement
  * Driver, and sends requests to its leader. Used by the loop alone, except for {@link #storeId},
- * {@link #clusterVersion}, {@link #standing}, {@link #refusal} and {@link #unansweredHeartbeats}.
+ * {@link #clusterVersion}, {@link #standing}, {@link #refusal}, {@link #handOverState} and {@link #unansweredHeartbeats}.
  */
 public final class PlacementConnection implements RegionHeartbeatSender.Audience {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementConnection.class);
@@ -66,6 +68,8 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private volatile long storeId;
     private volatile Standing standing = Standing.MEMBER;
     private boolean registered;
+    private StorePhase phase = StorePhase.PHASE_RUNNING;
+    private volatile HandOverState handOverState = HandOverState.HAND_OVER_NONE;
     /** Why the cluster rejects this node, by its last response. Null if it does not. */
     private volatile String refusal;
     /** Whether the identity of this Store is durable. */
@@ -393,8 +397,29 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             return;
         }
         unansweredHeartbeats = Math.min(unansweredHeartbeats, MAX_HEARTBEATS_COUNTED) + 1;
-        if (settings.isWitness() && !registered) {
-            // The Placement Driver may not have the label yet, and would count on rows in this Store.
+        beat(isDiskSlow, readKeys);
+    }
+
+    /** Sets the phase that the heartbeats announce from now on. */
+    public void enter(StorePhase next) {
+        phase = next;
+    }
+
+    /** Sends an additional heartbeat if the process ends. The responses carry the instructions that it waits for. */
+    public void announceEnd(boolean isDiskSlow) {
+        if (storeId != 0 && phase != StorePhase.PHASE_RUNNING) {
+            beat(isDiskSlow, List.of());
+        }
+    }
+
+    /** The state in the last heartbeat response. Any thread. */
+    public HandOverState handOverState() {
+        return handOverState;
+    }
+
+    private void beat(boolean isDiskSlow, List<ByteString> readKeys) {
+        if ((settings.isWitness() || settings.isEphemeral()) && !registered) {
+            // The Placement Driver may not have the label yet, and would count on rows in this Store, or on its return.
             return;
         }
         StoreHeartbeat.Builder heartbeat = StoreHeartbeat.newBuilder()
@@ -406,6 +431,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 .setDiskSlow(isDiskSlow);
         if (settings.role() == StoreRole.APPLICATION && clusterVersion() >= ClusterVersion.REPLICA_READS) {
             heartbeat.setReadsLocally(true).addAllReadKeys(readKeys);
+        }
+        if (clusterVersion() >= ClusterVersion.HAND_OVER) {
+            heartbeat.setPhase(phase);
         }
         if (settings.capacityBytes() > 0) {
             heartbeat
@@ -431,6 +459,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             standing = Standing.REMOVED;
             return;
         }
+        handOverState = answer.getHandOver();
         standing = answer.getDrained() ? Standing.DRAINED : Standing.MEMBER;
         changed(answer.getPlacement(), answer.getStoresVersion(), answer.getStoresList());
         host.learn(answer.getPlacement(), answer.getPlacementIndex(), answer.getPlacementTerm());

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.region.placement.ClusterBootstrap;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
@@ -42,6 +43,18 @@ public final class ClusterRecord {
                 .setClusterVersion(joined.getClusterVersion())
                 .build();
         write(data, known);
+        data.sync();
+        return known;
+    }
+
+    /** Makes an empty data store that of a founder, with its peer of the Placement Driver. Durable on return. */
+    public static KnownCluster found(KvStore data, ClusterInit init, long storeId) {
+        KnownCluster known =
+                KnownCluster.newBuilder().setInit(init).setStoreId(storeId).build();
+        KvBatch batch = data.batch();
+        ClusterBootstrap.install(init, data, batch);
+        batch.put(Family.META, KEY, known.toByteArray());
+        data.write(batch);
         data.sync();
         return known;
     }

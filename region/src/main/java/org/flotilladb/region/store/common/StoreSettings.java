@@ -1,11 +1,12 @@
 package org.flotilladb.region.store.common;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.EphemeralLabel;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.WitnessLabel;
@@ -36,6 +37,7 @@ public final class StoreSettings {
     private int knownVersions = DEFAULT_KNOWN_VERSIONS;
     private StoreRole role = StoreRole.SERVER;
     private boolean foundedByAll;
+    private boolean ephemeral;
     private int highestVersion = ClusterVersion.HIGHEST;
     private FailPoints failPoints = FailPoints.OFF;
     private Scheduler background;
@@ -68,6 +70,7 @@ public final class StoreSettings {
         copy.role = role;
         copy.knownVersions = knownVersions;
         copy.foundedByAll = foundedByAll;
+        copy.ephemeral = ephemeral;
         copy.highestVersion = highestVersion;
         copy.failPoints = failPoints;
         copy.background = background;
@@ -153,6 +156,10 @@ public final class StoreSettings {
 
     public StoreSettings withRole(StoreRole other) {
         return with(copy -> copy.role = other);
+    }
+
+    public StoreSettings withEphemeral(boolean other) {
+        return with(copy -> copy.ephemeral = other);
     }
 
     public StoreSettings withKnownVersions(int other) {
@@ -250,11 +257,21 @@ public final class StoreSettings {
         return placement;
     }
 
-    /** The location of the Store, with the labels {@code zone} and {@code host}, and the label of a witness. */
+    /** The location of the Store, with the labels {@code zone} and {@code host}, and the labels of a witness and of an ephemeral Store. */
     public List<StoreLabel> labels() {
-        return isWitness()
-                ? Stream.concat(labels.stream(), Stream.of(WitnessLabel.LABEL)).toList()
-                : labels;
+        List<StoreLabel> all = new ArrayList<>(labels);
+        if (isWitness()) {
+            all.add(WitnessLabel.LABEL);
+        }
+        if (ephemeral) {
+            all.add(EphemeralLabel.LABEL);
+        }
+        return all;
+    }
+
+    /** Whether the directory of the Store does not outlive its process. */
+    public boolean isEphemeral() {
+        return ephemeral;
     }
 
     public StoreRole role() {

@@ -22,6 +22,9 @@ import org.flotilladb.region.placement.engine.view.StoreView;
  * than the odd number below it. So new members are added as learners first. When all of them have caught up, one joint
  * change promotes them and removes the members that they replace.
  *
+ * <p>A Store that ends gives up its member, if it is ephemeral or has handed over its votes in all Regions. So does a Store in the zone of
+ * another member, if a further zone is available.
+ *
  * <p>If no change is necessary, the leadership moves away from a slow disk: timestamps and heartbeats wait for the disk
  * of the leader. It stays where it is if all disks are slow, and does not return when the disk is fast again.
  */
@@ -42,7 +45,10 @@ public final class MembersCheck {
      */
     private static final long FAST_DISK_NS = 10_000_000_000L;
 
-    private static final List<String> SPREAD_BY = List.of("zone", "host");
+    private static final String ZONE = "zone";
+
+    /** A shared zone counts more than any number of shared hosts. */
+    private static final int ZONE_PENALTY = 100;
 
     private final ClusterView cluster;
 
@@ -75,9 +81,25 @@ public final class MembersCheck {
             return new Plan(
                     List.of(remove(view.lostLearner())), 0, "the Store of a learner is unresponsive or being drained");
         }
-        int missing = wanted() - view.good.size();
+        int missing = wanted(view) - view.good.size();
         Plan change = missing > 0 ? grow(view, missing) : shrink(view, -missing);
-        return change == null ? leaveSlowDisk(view) : change;
+        if (change == null) {
+            return leaveSlowDisk(view);
+        }
+        return view.bad.stream().noneMatch(cluster::handsOver) || keepsConfirmedQuorum(view, change) ? change : null;
+    }
+
+    private boolean keepsConfirmedQuorum(View view, Plan plan) {
+        List<Peer> voters = new ArrayList<>(view.good);
+        voters.addAll(view.bad);
+        for (PeerChange change : plan.changes()) {
+            if (change.getKind() == PeerChangeKind.PROMOTE) {
+                voters.add(change.getPeer());
+            } else {
+                voters.remove(change.getPeer());
+            }
+        }
+        return cluster.hasConfirmedQuorum(voters);
     }
 
     private Plan leaveSlowDisk(View view) {
@@ -90,7 +112,7 @@ public final class MembersCheck {
         return next == null ? null : new Plan(List.of(), next.getId(), store.name() + " has a slow disk");
     }
 
-    private int wanted() {
+    private int wanted(View view) {
         int able = 0;
         int listed = 0;
         for (StoreView store : cluster.stores()) {
@@ -103,7 +125,14 @@ public final class MembersCheck {
         }
         // Unresponsive Stores count here. Otherwise a single member could remain, and its loss would stop the cluster
         // although a majority of the Stores works.
-        return listed >= STORES_FOR_THREE ? 3 : 1;
+        if (listed >= STORES_FOR_THREE) {
+            return 3;
+        }
+        // Like the Regions, the group keeps its copies on the last two ephemeral Stores.
+        boolean hasShrunk = listed == 2
+                && view.good.size() + view.bad.size() >= 2
+                && cluster.stores().stream().anyMatch(store -> cluster.isInService(store) && store.isEphemeral());
+        return hasShrunk ? 2 : 1;
     }
 
     private Plan grow(View view, int missing) {
@@ -168,12 +197,14 @@ public final class MembersCheck {
         int shared = 0;
         for (Peer peer : view.staying()) {
             StoreView other = cluster.store(peer.getStoreId());
-            for (String label : SPREAD_BY) {
-                String value = store.label(label);
-                shared += other != null && !value.isEmpty() && value.equals(other.label(label)) ? 1 : 0;
-            }
+            shared += (shares(store, other, ZONE) ? ZONE_PENALTY : 0) + (shares(store, other, "host") ? 1 : 0);
         }
         return shared;
+    }
+
+    private static boolean shares(StoreView store, StoreView other, String label) {
+        String value = store.label(label);
+        return other != null && !value.isEmpty() && value.equals(other.label(label));
     }
 
     private static PeerChange change(PeerChangeKind kind, Peer peer) {
@@ -205,7 +236,9 @@ public final class MembersCheck {
                 StoreView store = cluster.store(peer.getStoreId());
                 if (peer.getRole() == PeerRole.LEARNER) {
                     learners.add(peer);
-                } else if (store != null && cluster.mayHavePeers(store)) {
+                } else if (store != null
+                        && cluster.mayHavePeers(store)
+                        && !(store.isEnding() && !cluster.hasVotes(store))) {
                     good.add(peer);
                 } else {
                     bad.add(peer);
@@ -213,6 +246,30 @@ public final class MembersCheck {
                 changing |= peer.getRole() != PeerRole.LEARNER && peer.getRole() != PeerRole.VOTER;
             }
             joint = changing;
+            Peer crowded = bad.isEmpty() && cluster.policy().balance() ? crowded() : null;
+            if (crowded != null) {
+                good.remove(crowded);
+                bad.add(crowded);
+            }
+        }
+
+        /** A follower in the zone of another voter, if a Store in a zone without a voter can replace it; or null. */
+        private Peer crowded() {
+            boolean hasFreeZone = cluster.stores().stream()
+                    .anyMatch(store ->
+                            cluster.acceptsPeers(store) && !store.label(ZONE).isEmpty() && votersInZoneOf(store) == 0);
+            return good.stream()
+                    .filter(peer -> hasFreeZone
+                            && peer.getId() != leader
+                            && votersInZoneOf(cluster.store(peer.getStoreId())) > 1)
+                    .findFirst()
+                    .orElse(null);
+        }
+
+        private long votersInZoneOf(StoreView store) {
+            return good.stream()
+                    .filter(peer -> shares(store, cluster.store(peer.getStoreId()), ZONE))
+                    .count();
         }
 
         boolean isOn(long storeId) {
@@ -241,7 +298,10 @@ public final class MembersCheck {
         Peer lostLearner() {
             for (Peer learner : learners) {
                 StoreView store = cluster.store(learner.getStoreId());
-                if (store == null || !cluster.mayHavePeers(store) || cluster.isUnresponsive(store)) {
+                if (store == null
+                        || !cluster.mayHavePeers(store)
+                        || cluster.isUnresponsive(store)
+                        || store.isEnding()) {
                     return learner;
                 }
             }

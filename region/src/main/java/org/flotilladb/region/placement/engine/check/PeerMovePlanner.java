@@ -167,19 +167,20 @@ public final class PeerMovePlanner {
      * transfer.
      */
     List<OperatorStep> exchange(RegionView region, Peer old, Peer learner) {
+        return exchange(region, old, learner, OperatorStep.ChangePeers.remove(old));
+    }
+
+    /** @param withdrawal the change that takes the vote from the old voter */
+    List<OperatorStep> exchange(RegionView region, Peer old, Peer learner, OperatorStep.ChangePeers withdrawal) {
+        OperatorStep.ChangePeers promotion = OperatorStep.ChangePeers.promote(learner);
         if (!old.equals(region.leader())) {
-            return List.of(OperatorStep.ChangePeers.exchange(learner, old));
+            return List.of(promotion.and(withdrawal));
         }
         Peer next = nextLeader(region, old.getStoreId());
         if (next != null) {
-            return List.of(
-                    new OperatorStep.TransferLeader(next.getStoreId()),
-                    OperatorStep.ChangePeers.exchange(learner, old));
+            return List.of(new OperatorStep.TransferLeader(next.getStoreId()), promotion.and(withdrawal));
         }
-        return List.of(
-                OperatorStep.ChangePeers.promote(learner),
-                new OperatorStep.TransferLeader(learner.getStoreId()),
-                OperatorStep.ChangePeers.remove(old));
+        return List.of(promotion, new OperatorStep.TransferLeader(learner.getStoreId()), withdrawal);
     }
 
     /**

@@ -79,7 +79,12 @@ public final class ReadDemand {
     }
 
     private boolean mayHaveLearner(RegionView region, StoreView store) {
-        return store.last().getReadsLocally() && !cluster.isFull(store) && !pausedAtNs.containsKey(region.id());
+        return store.last().getReadsLocally() && !cluster.isFull(store) && mayHaveLearners(region);
+    }
+
+    /** False while the Region waits for a merge. */
+    boolean mayHaveLearners(RegionView region) {
+        return !pausedAtNs.containsKey(region.id());
     }
 
     private boolean isRead(RegionView region, StoreView store) {

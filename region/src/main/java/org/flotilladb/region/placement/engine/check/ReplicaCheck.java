@@ -85,7 +85,7 @@ public final class ReplicaCheck implements RegionCheck {
     private Plan drained(RegionView region) {
         for (Peer peer : region.peers()) {
             StoreView store = cluster.store(peer.getStoreId());
-            if (store != null && store.state() == StoreState.STORE_DRAINING) {
+            if (store != null && store.state() == StoreState.STORE_DRAINING && !store.isLeaving()) {
                 Plan plan = leave(region, peer, Kind.DRAIN, name(peer) + " is being drained");
                 if (plan != null) {
                     return plan;

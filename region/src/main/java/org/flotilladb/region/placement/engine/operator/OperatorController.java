@@ -253,7 +253,7 @@ public final class OperatorController {
                 change.changes().forEach(each -> {
                     long storeId = each.getPeer().getStoreId();
                     boolean there = region.peer(each.getPeer().getId()) != null;
-                    if (each.getKind() == PeerChangeKind.ADD_LEARNER) {
+                    if (each.getKind() == PeerChangeKind.ADD_LEARNER && !OperatorStep.ChangePeers.demotes(each)) {
                         regionsMore.merge(storeId, there ? 0 : 1, Integer::sum);
                         receiving.merge(storeId, 1, Integer::sum);
                         sending.merge(region.leaderStoreId(), 1, Integer::sum);

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement.engine.operator;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.flotilladb.proto.ChangePeersRequest;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
@@ -54,9 +55,26 @@ public sealed interface OperatorStep {
 
         /** Promotes a learner and removes a voter at the same time. */
         public static ChangePeers exchange(Peer promoted, Peer removed) {
-            return new ChangePeers(List.of(
-                    change(PeerChangeKind.PROMOTE, promoted.getId(), promoted.getStoreId()),
-                    change(PeerChangeKind.REMOVE, removed.getId(), removed.getStoreId())));
+            return promote(promoted).and(remove(removed));
+        }
+
+        /** Turns a voter into a learner, which keeps its data. */
+        public static ChangePeers demote(Peer peer) {
+            return new ChangePeers(List.of(PeerChange.newBuilder()
+                    .setKind(PeerChangeKind.ADD_LEARNER)
+                    .setPeer(peer.toBuilder().setRole(PeerRole.DEMOTING_VOTER))
+                    .build()));
+        }
+
+        /** Makes these changes and the other ones at the same time. */
+        public ChangePeers and(ChangePeers other) {
+            return new ChangePeers(
+                    Stream.concat(changes.stream(), other.changes.stream()).toList());
+        }
+
+        /** Whether the change is one of {@link #demote}. Other changes of its kind add a new peer. */
+        static boolean demotes(PeerChange change) {
+            return change.getPeer().getRole() == PeerRole.DEMOTING_VOTER;
         }
 
         private static PeerChange change(PeerChangeKind kind, long peerId, long storeId) {
@@ -69,7 +87,7 @@ public sealed interface OperatorStep {
         /** The Store that receives the Region's data, or 0. */
         public long addsTo() {
             for (PeerChange change : changes) {
-                if (change.getKind() == PeerChangeKind.ADD_LEARNER) {
+                if (change.getKind() == PeerChangeKind.ADD_LEARNER && !demotes(change)) {
                     return change.getPeer().getStoreId();
                 }
             }
@@ -86,6 +104,13 @@ public sealed interface OperatorStep {
             for (PeerChange change : changes) {
                 Peer peer = region.peer(change.getPeer().getId());
                 Peer there = region.peerOn(change.getPeer().getStoreId());
+                if (demotes(change)) {
+                    if (peer == null || peer.equals(region.leader())) {
+                        return Progress.IMPOSSIBLE;
+                    }
+                    made += peer.getRole() == PeerRole.LEARNER ? 1 : 0;
+                    continue;
+                }
                 switch (change.getKind()) {
                     case ADD_LEARNER -> {
                         if (peer == null && there != null) {
@@ -132,7 +157,7 @@ public sealed interface OperatorStep {
         public String toString() {
             return changes.stream()
                     .map(change -> switch (change.getKind()) {
-                                case ADD_LEARNER -> "add learner ";
+                                case ADD_LEARNER -> demotes(change) ? "demote " : "add learner ";
                                 case PROMOTE -> "promote ";
                                 default -> "remove ";
                             }

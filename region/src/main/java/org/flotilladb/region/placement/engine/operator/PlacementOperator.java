@@ -30,10 +30,14 @@ public final class PlacementOperator {
         EVICT("move leader away"),
         /** The Store is being drained. */
         DRAIN("drain"),
+        /** The process of a Store ends, or an ephemeral one was killed. */
+        HAND_OVER("hand over"),
         /** The leader proposes to split the Region. */
         SPLIT("split"),
         /** Two peers share a zone or a host, and another Store would avoid this. */
         SPREAD("spread by label"),
+        /** The Region has ephemeral voters, and no learner that could take over from one. */
+        STANDBY("add standby"),
         /** An application reads the Region, and its Store has no replica of it. */
         READ_REPLICA("add read replica"),
         /** A Store has too many leaders. */

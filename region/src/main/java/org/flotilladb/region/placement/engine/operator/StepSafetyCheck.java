@@ -44,7 +44,7 @@ public final class StepSafetyCheck {
         int before = voters.size();
         for (PeerChange change : step.changes()) {
             Peer peer = region.peer(change.getPeer().getId());
-            switch (change.getKind()) {
+            switch (OperatorStep.ChangePeers.demotes(change) ? PeerChangeKind.REMOVE : change.getKind()) {
                 case ADD_LEARNER -> {
                     StoreView store = cluster.store(change.getPeer().getStoreId());
                     if (store == null || !cluster.acceptsPeers(store)) {
@@ -60,7 +60,10 @@ public final class StepSafetyCheck {
                 default -> voters.remove(change.getPeer().getId());
             }
         }
-        if (voters.size() < before && voters.size() < cluster.policy().replicas() && !onlyCorruptLeave(region, step)) {
+        boolean mayShrink = onlyCorruptLeave(region, step)
+                || region.voters().stream()
+                        .anyMatch(peer -> cluster.handsOver(peer) && !voters.containsKey(peer.getId()));
+        if (voters.size() < before && voters.size() < cluster.policy().replicas() && !mayShrink) {
             return "the Region now needs more voters";
         }
         // While a single voter is being replaced, there is one more than configured.

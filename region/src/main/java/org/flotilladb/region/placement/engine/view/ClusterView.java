@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
+import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.runtime.FailPoints;
 
@@ -18,11 +19,17 @@ public final class ClusterView {
     /** A Store with less free space than this multiple of its reserve receives no more peers. */
     private static final double NEARLY_FULL = 2;
 
+    /** Heartbeats come once a second. */
+    private static final long RECENT_NS = 3_000_000_000L;
+
     private final TreeMap<Long, StoreView> stores = new TreeMap<>();
     private final RegionTable regions;
     private final FailPoints failPoints;
     private PlacementPolicy policy = PlacementPolicy.DEFAULT;
     private long nowNs;
+
+    /** When a Store last announced its end. */
+    private long lastEndNs = Long.MIN_VALUE;
 
     public ClusterView(RegionTable regions, FailPoints failPoints) {
         this.regions = regions;
@@ -75,6 +82,53 @@ public final class ClusterView {
     /** Whether the Store is unresponsive: it had enough time for a heartbeat and sent none. */
     public boolean isUnresponsive(StoreView store) {
         return store.sinceHeartbeatNs(nowNs) >= policy.unresponsiveAfterNs();
+    }
+
+    /** Receives the heartbeat of a Store. */
+    public void receive(StoreView store, StoreHeartbeat heartbeat, long now) {
+        boolean wasEnding = store.isEnding();
+        store.receive(heartbeat, now);
+        if (store.isEnding() && !wasEnding) {
+            lastEndNs = now;
+        }
+    }
+
+    /** Whether the Store has missed hardly any heartbeat. True for all Stores shortly after an election. */
+    public boolean isRecent(StoreView store) {
+        return store.sinceHeartbeatNs(nowNs) < RECENT_NS;
+    }
+
+    /** Whether the Store is known to have run after the last announcement of an end. It was not killed together with that Store. */
+    public boolean isConfirmed(StoreView store) {
+        return isConnected(store)
+                && ((isRecent(store) && nowNs - store.sinceHeartbeatNs(nowNs) >= lastEndNs)
+                        || fails("vote-handed-to-silent-store"));
+    }
+
+    /** Whether a majority of these voters is on confirmed Stores. */
+    public boolean hasConfirmedQuorum(List<Peer> voters) {
+        return voters.stream()
+                        .filter(peer -> isConfirmed(store(peer.getStoreId())))
+                        .count()
+                >= quorum(voters.size());
+    }
+
+    /** Whether the Store accepts the peers of one that ends, or may do so after its first heartbeat. */
+    public boolean maySucceed(StoreView store) {
+        return store != null && store.state() == StoreState.STORE_UP && isRecent(store) && !hasLess(store, NEARLY_FULL);
+    }
+
+    /** Whether the Store has to give up its votes, because it ends or is ephemeral and was killed. */
+    public boolean handsOver(Peer peer) {
+        StoreView store = stores.get(peer.getStoreId());
+        return store != null && (store.isEnding() || store.isLeaving());
+    }
+
+    /** Whether the Store has a vote in a Region, or may have one. */
+    public boolean hasVotes(StoreView store) {
+        return !regions.complete()
+                || regions.regionsOn(store.id()).stream()
+                        .anyMatch(id -> regions.get(id).peerOn(store.id()).getRole() != PeerRole.LEARNER);
     }
 
     /** Whether the Store is permanently lost, so that its peers must be replaced. */
@@ -170,12 +224,12 @@ public final class ClusterView {
                         > 0;
     }
 
-    /** Whether the peer is a learner for the reads of the application in its process. */
+    /** Whether the peer is a learner that stays one: for the reads of the application in its process, or as a standby. */
     public boolean isReadReplica(Peer peer) {
         StoreView store = stores.get(peer.getStoreId());
         return peer.getRole() == PeerRole.LEARNER
                 && store != null
-                && store.last().getReadsLocally();
+                && (store.last().getReadsLocally() || store.isEphemeral());
     }
 
     public static int quorum(int voters) {

@@ -1,7 +1,9 @@
 package org.flotilladb.region.placement.engine.view;
 
+import org.flotilladb.proto.EphemeralLabel;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreLabel;
+import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.WitnessLabel;
@@ -47,8 +49,28 @@ public final class StoreView {
         return store;
     }
 
+    /** The state in the registry, or the one that an announced end implies. */
     public StoreState state() {
-        return store.getState();
+        StoreState listed = store.getState();
+        if (!isEnding() || (listed != StoreState.STORE_UP && listed != StoreState.STORE_WITHOUT_LEADERS)) {
+            return listed;
+        }
+        return isEphemeral() ? StoreState.STORE_DRAINING : StoreState.STORE_WITHOUT_LEADERS;
+    }
+
+    /** Whether the last heartbeat has announced the end of the process. A restarted process announces none. */
+    public boolean isEnding() {
+        return hasHeartbeat && last.getPhase() != StorePhase.PHASE_RUNNING;
+    }
+
+    /** Whether the directory of the Store does not outlive its process. */
+    public boolean isEphemeral() {
+        return EphemeralLabel.isIn(store.getLabelsList());
+    }
+
+    /** Whether the Store is ephemeral, and ends or was killed. Its groups may shrink, because it does not return. */
+    public boolean isLeaving() {
+        return isEphemeral() && (isEnding() || store.getState() == StoreState.STORE_GONE);
     }
 
     /** The last heartbeat; empty before the first one. */

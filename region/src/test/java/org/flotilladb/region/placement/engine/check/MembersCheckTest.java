@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -58,6 +59,16 @@ class MembersCheckTest {
                         .setRegistered(true)
                         .addLabels(StoreLabel.newBuilder().setKey("zone").setValue(zone))
                         .build());
+    }
+
+    @Test
+    void memberMovesOutOfASharedZoneWhenAFurtherZoneIsAvailable() {
+        store(1, "a", StoreState.STORE_UP);
+        store(2, "b", StoreState.STORE_UP);
+        store(3, "b", StoreState.STORE_UP);
+        assertEquals(new TreeSet<>(List.of(1L, 2L, 3L)), settle());
+        store(4, "c", StoreState.STORE_UP);
+        assertEquals(new TreeSet<>(List.of(1L, 3L, 4L)), settle());
     }
 
     /** Executes steps until none is left. Returns the Stores with voters. */
