@@ -2,7 +2,10 @@ package org.flotilladb;
 
 import java.io.PrintWriter;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.logging.Logger;
 import javax.sql.ConnectionPoolDataSource;
@@ -84,6 +87,26 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         return DatabaseAccess.connect(url, properties, nodes, loginTimeoutSeconds);
     }
 
+    /**
+     * Whether an instance may end now: all replicas are complete, and respond. With a {@code node:} URL, this also needs a running
+     * node, which the first connection starts. False if the cluster does not answer.
+     */
+    public boolean isReady() {
+        try {
+            Optional<Boolean> ofNode = url == null ? Optional.of(false) : DatabaseAccess.isNodeReady(url, settings);
+            if (ofNode.isPresent()) {
+                return ofNode.get();
+            }
+            try (Connection connection = getConnection();
+                    Statement statement = connection.createStatement();
+                    ResultSet row = statement.executeQuery("SELECT FLOTILLA_READY()")) {
+                return row.next() && row.getBoolean(1);
+            }
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+
     /** Sets the name of the database for a {@code node:} URL. The default is {@code main}. */
     public void setDatabase(String name) {
         set("DATABASE", name);
@@ -110,6 +133,26 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
     /** Sets some nodes of the cluster that a {@code node:} URL joins, separated by commas. */
     public void setJoin(String addresses) {
         set("JOIN", addresses);
+    }
+
+    /** Sets the names or addresses of all instances for a {@code node:} URL, separated by commas. */
+    public void setDiscover(String names) {
+        set("DISCOVER", names);
+    }
+
+    /** Sets the least number of empty instances that found a new cluster by discovery. */
+    public void setExpect(int instances) {
+        set("EXPECT", Integer.toString(instances));
+    }
+
+    /** Sets whether the directory of a {@code node:} URL does not outlive the process. */
+    public void setEphemeral(boolean ephemeral) {
+        set("EPHEMERAL", Boolean.toString(ephemeral));
+    }
+
+    /** Sets the address at which the node of a {@code node:} URL answers HTTP probes, {@code host:port}. */
+    public void setHttp(String address) {
+        set("HTTP", address);
     }
 
     /** Sets the location of the node of a {@code node:} URL, {@code zone=NAME,host=NAME}. */
@@ -170,7 +213,7 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
 
     /**
      * Ends the use of a node in this process. The node stops when no other DataSource and no connection uses it. It
-     * first transfers its leadership to other nodes. With other URLs this method is not needed, because their databases
+     * first hands over its votes and leaders. With other URLs this method is not needed, because their databases
      * close with their connections.
      */
     @Override

@@ -6,6 +6,7 @@ import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -41,6 +42,16 @@ public final class DatabaseAccess {
             nodes.begin(parsed.path());
         }
         return OpenDatabases.connect(parsed, loginTimeoutSeconds);
+    }
+
+    /** Whether the node of a {@code node:} URL is ready; empty for other URLs. */
+    public static Optional<Boolean> isNodeReady(String url, Properties properties) throws SQLException {
+        JdbcUrl parsed = JdbcUrl.parse(url, properties);
+        try (CallerThread caller = CallerThread.enter()) {
+            return parsed.kind() == JdbcUrl.Kind.NODE
+                    ? Optional.of(OpenNodes.isReady(parsed.path()))
+                    : Optional.empty();
+        }
     }
 
     /** Ends all that outlives its connections. A container deregisters the drivers of an application that it has stopped. */

@@ -23,7 +23,10 @@ public interface EmbeddedNode extends AutoCloseable {
      */
     String failure();
 
-    /** Transfers the leadership of its Regions to other nodes, and gives up its leases. Its clients continue to work. */
+    /** Whether another node may end now. Takes a few seconds at most. */
+    boolean isReady();
+
+    /** Transfers its votes and leaders to other nodes, and gives up its leases. Its clients continue to work. Takes a bounded time. */
     void handOver();
 
     /** Stops the node. Committed data are on disk. */

@@ -134,12 +134,22 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             throw malformed(
                     url, "PEERS is for the first nodes of a new cluster, JOIN for later nodes: use only one of them");
         }
-        for (UrlSetting one : List.of(UrlSetting.LISTEN, UrlSetting.ADVERTISE)) {
+        if (UrlSettings.NODE_LISTS.stream().filter(settings::containsKey).count() > 1) {
+            throw malformed(url, "DISCOVER replaces PEERS and JOIN: use only one of them");
+        }
+        if (settings.containsKey(UrlSetting.EXPECT) && !settings.containsKey(UrlSetting.DISCOVER)) {
+            throw malformed(url, "EXPECT needs DISCOVER with the name of the instances");
+        }
+        if (settings.containsKey(UrlSetting.HTTP)
+                && !settings.get(UrlSetting.HTTP).matches(".+:\\d+")) {
+            throw malformed(url, "HTTP needs a host and a port, such as HTTP=0.0.0.0:7412");
+        }
+        for (UrlSetting one : List.of(UrlSetting.LISTEN, UrlSetting.ADVERTISE, UrlSetting.HTTP)) {
             if (settings.containsKey(one)) {
                 settings.put(one, hostAndPort(url, settings.get(one)));
             }
         }
-        for (UrlSetting list : List.of(UrlSetting.PEERS, UrlSetting.JOIN)) {
+        for (UrlSetting list : UrlSettings.NODE_LISTS) {
             if (settings.containsKey(list)) {
                 settings.put(list, String.join(",", hosts(url, settings.get(list))));
             }
@@ -150,7 +160,9 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
 
     /** Returns the configuration of the node of a {@code node:} URL. */
     NodeConfig node() {
-        String listen = text(UrlSetting.LISTEN);
+        String listen = settings.containsKey(UrlSetting.DISCOVER)
+                ? settings.getOrDefault(UrlSetting.LISTEN, "")
+                : text(UrlSetting.LISTEN);
         return new NodeConfig(
                 path,
                 listen,
@@ -165,7 +177,11 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                 text(UrlSetting.CERTS).isEmpty() ? null : Path.of(text(UrlSetting.CERTS)),
                 flag(UrlSetting.INSECURE),
                 flag(UrlSetting.REPLACE_LOST),
-                flag(UrlSetting.WITNESS));
+                flag(UrlSetting.WITNESS),
+                list(UrlSetting.DISCOVER),
+                number(UrlSetting.EXPECT),
+                flag(UrlSetting.EPHEMERAL),
+                text(UrlSetting.HTTP));
     }
 
     private List<String> list(UrlSetting setting) {

@@ -7,7 +7,7 @@ import java.util.List;
  * The configuration of a node inside an application.
  *
  * @param directory the data directory
- * @param listen the address at which the node listens, {@code host:port}
+ * @param listen the address at which the node listens, {@code host:port}; empty: discovery finds it
  * @param advertise the address at which other nodes reach this node; the lists of nodes contain this address
  * @param peers all nodes of a new cluster, including this one; empty: only this node, or the nodes that the directory
  *     records
@@ -21,6 +21,10 @@ import java.util.List;
  * @param insecure whether the node may listen on any address without certificates
  * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
  * @param witness whether the node only votes and stores no rows
+ * @param discover the names of all instances; empty: no discovery
+ * @param expected the least number of instances that found a cluster by discovery
+ * @param ephemeral whether the directory does not outlive the process
+ * @param http the address for probes; empty: none
  */
 public record NodeConfig(
         Path directory,
@@ -36,4 +40,8 @@ public record NodeConfig(
         Path certificates,
         boolean insecure,
         boolean replaceLost,
-        boolean witness) {}
+        boolean witness,
+        List<String> discover,
+        long expected,
+        boolean ephemeral,
+        String http) {}

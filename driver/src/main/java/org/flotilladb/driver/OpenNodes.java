@@ -192,6 +192,16 @@ final class OpenNodes {
         }
     }
 
+    /** Whether the node of a directory runs and is ready. Does not wait for its start. */
+    static boolean isReady(Path directory) {
+        EmbeddedNode node;
+        synchronized (RUNNING) {
+            Running running = RUNNING.get(directory);
+            node = running == null ? null : running.node;
+        }
+        return node != null && node.isReady();
+    }
+
     /** Whether the process may have a running node, which must stop when the process ends. */
     static boolean anyRuns() {
         synchronized (RUNNING) {

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs one task when the JVM begins to shut down, and another after all shutdown hooks, which may still need their databases.
+ * Runs one task as a shutdown hook, and another after all shutdown hooks, which may still need their databases.
  *
  * <p>Hooks run at the same time, and no interface tells when they have ended. But the JVM then deletes the files of {@link
  * java.io.File#deleteOnExit}, for which it locks a class. A thread holds this lock until the exiting thread waits for it, and then runs the
@@ -57,7 +57,7 @@ final class ProcessEnd {
 
     private void begin() {
         delayExit();
-        start(atBeginning);
+        atBeginning.run();
     }
 
     /** Returns when the JVM can no longer end before the last task. */

@@ -77,8 +77,20 @@ enum UrlSetting {
             Type.TEXT,
             "",
             "All nodes of a new cluster, including this one: 1, 3 or 5 addresses host:port, separated by commas."
-                    + " The same list on each node"),
+                    + " The same list on each node. A node that is not in the list joins these nodes"),
     JOIN(Scope.NODE, Type.TEXT, "", "Some nodes of the cluster to join: host:port, separated by commas"),
+    DISCOVER(
+            Scope.NODE,
+            Type.TEXT,
+            "",
+            "Names or addresses of all instances: host:port, separated by commas. The node finds its own address among them, and joins their cluster or founds one"),
+    EXPECT(Scope.NODE, Type.NUMBER, "3", "With DISCOVER: the least number of empty instances that found a new cluster"),
+    EPHEMERAL(
+            Scope.NODE,
+            Type.FLAG,
+            "FALSE",
+            "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
+    HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers the probes `/live` and `/ready`, host:port"),
     REPLACE_LOST(
             Scope.NODE,
             Type.FLAG,

@@ -17,6 +17,9 @@ import org.h2.engine.DbSettings;
 
 /** Finds and validates settings, and describes all of them for JDBC and the documentation. */
 final class UrlSettings {
+    /** The ways in which a node finds the others. */
+    static final List<UrlSetting> NODE_LISTS = List.of(UrlSetting.PEERS, UrlSetting.JOIN, UrlSetting.DISCOVER);
+
     private static final int UNSUPPORTED_SETTING = 90113;
     private static final int URL_FORMAT = 90046;
     private static final String PROPERTY_PREFIX = "flotilla.";
@@ -129,12 +132,12 @@ final class UrlSettings {
     }
 
     /**
-     * Whether the URL omits a setting of a node, so that its value comes from elsewhere. {@code PEERS} and {@code JOIN}
-     * exclude each other: a URL with one of them omits neither.
+     * Whether the URL omits a setting of a node, so that its value comes from elsewhere. {@code PEERS}, {@code JOIN} and
+     * {@code DISCOVER} exclude each other: a URL with one of them omits none.
      */
     static boolean leavesOut(Map<UrlSetting, String> given, UrlSetting setting) {
-        return setting == UrlSetting.PEERS || setting == UrlSetting.JOIN
-                ? !given.containsKey(UrlSetting.PEERS) && !given.containsKey(UrlSetting.JOIN)
+        return NODE_LISTS.contains(setting)
+                ? NODE_LISTS.stream().noneMatch(given::containsKey)
                 : !given.containsKey(setting);
     }
 

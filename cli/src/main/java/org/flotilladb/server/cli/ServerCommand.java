@@ -16,6 +16,7 @@ import org.flotilladb.server.node.NodeLabels;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerMain;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,17 +40,17 @@ import picocli.CommandLine.Option;
         })
 final class ServerCommand implements Callable<Integer> {
     private static final long MIN_CACHE_BYTES = 1 << 20;
+    private static final long DEFAULT_EXPECTED = 3;
 
     @Option(names = "--data", required = true, paramLabel = "DIR", description = "Data directory of the node.")
     private Path data;
 
     @Option(
             names = "--listen",
-            required = true,
             paramLabel = "HOST:PORT",
             description =
-                    "Address for other nodes and for clients. An address that other machines can reach needs --certs.")
-    private String listen;
+                    "Address for other nodes and for clients. An address that other machines can reach needs --certs. Required without --discover.")
+    private String listen = "";
 
     @Option(
             names = "--advertise",
@@ -64,7 +65,7 @@ final class ServerCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "HOST:PORT",
             description = "All nodes of a new cluster, including this one. The same list on each node. By default only"
-                    + " this node.")
+                    + " this node. A node that is not in the list joins these nodes.")
     private List<String> peers = List.of();
 
     @Option(
@@ -73,6 +74,29 @@ final class ServerCommand implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             description = "Some nodes of a running cluster. An empty directory becomes a new Store of it.")
     private List<String> join = List.of();
+
+    @Option(
+            names = "--discover",
+            split = ",",
+            paramLabel = "HOST:PORT",
+            description =
+                    "Names or addresses of all nodes, the same on each node at any time. The node finds its own address among them, and joins their cluster or founds one.")
+    private List<String> discover = List.of();
+
+    @Option(
+            names = "--expect",
+            paramLabel = "N",
+            description = "With --discover: the least number of empty nodes that found a new cluster (default: 3).")
+    private Long expected;
+
+    @Option(
+            names = "--ephemeral",
+            description =
+                    "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed.")
+    private boolean ephemeral;
+
+    @Option(names = "--http", paramLabel = "HOST:PORT", description = "Address for the probes /live and /ready.")
+    private String http;
 
     @Option(
             names = "--replace-lost",
@@ -138,7 +162,14 @@ final class ServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        NodeAddresses.check("--listen", listen);
+        if (!listen.isEmpty()) {
+            NodeAddresses.check("--listen", listen);
+        } else if (discover.isEmpty()) {
+            throw new UsageException("Missing required option: '--listen=HOST:PORT'");
+        }
+        if (http != null) {
+            NodeAddresses.check("--http", http);
+        }
         if (advertise != null) {
             NodeAddresses.check("--advertise", advertise);
         }
@@ -160,6 +191,9 @@ final class ServerCommand implements Callable<Integer> {
                 .withAdvertise(advertise == null ? listen : advertise)
                 .withPeers(peers)
                 .withJoin(join)
+                .withDiscovery(discovery())
+                .withEphemeral(ephemeral)
+                .withHttp(http == null ? "" : http)
                 .withLabels(labels)
                 .withRole(witness ? StoreRole.WITNESS : StoreRole.SERVER)
                 .withSecurity(security())
@@ -167,6 +201,22 @@ final class ServerCommand implements Callable<Integer> {
                 .withLostLogAccepted(acceptLostLog)
                 .withLostReplaced(replaceLost);
         return ServerMain.run(options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes));
+    }
+
+    private DiscoverySettings discovery() {
+        discover.forEach(name -> NodeAddresses.check("--discover", name));
+        if (discover.isEmpty() ? expected != null : !peers.isEmpty() || !join.isEmpty()) {
+            throw new UsageException(
+                    discover.isEmpty()
+                            ? "--expect needs --discover with the name of the nodes"
+                            : "--discover replaces --peers and --join: use only one of them");
+        }
+        try {
+            // Like a node of --peers, this one waits for the others as long as it takes.
+            return new DiscoverySettings(discover, expected == null ? DEFAULT_EXPECTED : expected, Long.MAX_VALUE);
+        } catch (NodeStartException e) {
+            throw new UsageException(e.getMessage());
+        }
     }
 
     private NodeSecurity security() {

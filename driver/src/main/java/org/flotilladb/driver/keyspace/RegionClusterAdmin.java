@@ -44,10 +44,12 @@ final class RegionClusterAdmin implements ClusterAdmin {
     private final ConsistencyCheckClient checks;
     private final OrphanedLockScanner locks;
     private final KeySpace keySpace;
+    private final String localAddress;
 
     /** @param keySpace of the same cluster; it stores some of the settings */
     RegionClusterAdmin(TransactionClient client, KeySpace keySpace) {
         this.keySpace = keySpace;
+        this.localAddress = client.localAddress();
         this.client = client.placement().steering();
         this.checks = new ConsistencyCheckClient(client, CHECK_TIMEOUT_MS);
         this.locks = new OrphanedLockScanner(client);
@@ -62,13 +64,23 @@ final class RegionClusterAdmin implements ClusterAdmin {
                 .toList();
     }
 
+    @Override
+    public String localAddress() {
+        return localAddress;
+    }
+
     private static StoreLine line(StoreStatus status, long silentAfterMs) {
         StoreRecord store = status.getStore();
+        boolean alive = status.getHeard() && status.getSilentMs() < silentAfterMs;
+        boolean inService =
+                store.getState() == StoreState.STORE_UP || store.getState() == StoreState.STORE_WITHOUT_LEADERS;
         return new StoreLine(
                 store.getId(),
                 store.getAddress(),
-                store.getState().name().substring(STORE_STATE_PREFIX.length()),
-                status.getHeard() && status.getSilentMs() < silentAfterMs,
+                alive && inService && status.getEnding()
+                        ? "ENDING"
+                        : store.getState().name().substring(STORE_STATE_PREFIX.length()),
+                alive,
                 status.getSilentMs(),
                 store.getLabelsList().stream()
                         .map(label -> label.getKey() + "=" + label.getValue())

@@ -44,6 +44,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_SPLIT", FlotillaFunctions.class, "split"),
             new Function("FLOTILLA_REGIONS", FlotillaFunctions.class, "regions"),
             new Function("FLOTILLA_STATUS", FlotillaFunctions.class, "status"),
+            new Function("FLOTILLA_READY", FlotillaFunctions.class, "ready"),
             new Function("FLOTILLA_SET_STALENESS", StalenessFunction.class, "set"),
             new Function("FLOTILLA_CHECK", CheckFunctions.class, "check"),
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),

@@ -13,6 +13,11 @@ public interface ClusterAdmin {
     /** All Stores, including removed ones, ordered by their ids. */
     List<StoreLine> stores();
 
+    /** The address of the Store in this process; empty if there is none. */
+    default String localAddress() {
+        return "";
+    }
+
     /**
      * The Regions in key order, as last reported by their leaders.
      *

@@ -18,6 +18,7 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +30,8 @@ import org.slf4j.LoggerFactory;
 final class ApplicationNode implements EmbeddedNode {
     private static final Logger LOG = LoggerFactory.getLogger(ApplicationNode.class);
     /** Messages name options of {@code ./flotilla server}. In an application these options are settings of the URL. */
-    private static final Pattern OPTION = Pattern.compile("--(listen|advertise|peers|join|label|certs|insecure)\\b");
+    private static final Pattern OPTION =
+            Pattern.compile("--(listen|advertise|peers|join|label|certs|insecure|discover|expect|http)\\b");
 
     /** Longer than a statement repeats its requests. */
     private static final long LAST_ATTEMPTS_NS = 60_000_000_000L;
@@ -45,6 +47,9 @@ final class ApplicationNode implements EmbeddedNode {
                 .withAdvertise(config.advertise())
                 .withPeers(config.peers())
                 .withJoin(config.join())
+                .withDiscovery(new DiscoverySettings(config.discover(), config.expected(), config.startTimeoutMs()))
+                .withEphemeral(config.ephemeral())
+                .withHttp(config.http())
                 .withLostReplaced(config.replaceLost())
                 .withRole(config.witness() ? StoreRole.WITNESS : StoreRole.APPLICATION)
                 .withLabels(NodeLabels.parse(config.labels()))
@@ -54,7 +59,7 @@ final class ApplicationNode implements EmbeddedNode {
         NodeLimits limits =
                 NodeLimits.ofApplication(config.maxMemoryBytes(), config.maxDiskBytes(), config.networkThreads());
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));
-        clients = new InProcessClients(node, config.advertise());
+        clients = new InProcessClients(node, node.options().advertise());
         failure.whenComplete((never, cause) -> stopFailed());
     }
 
@@ -63,7 +68,11 @@ final class ApplicationNode implements EmbeddedNode {
         try {
             StoppedDirectories.check(config.directory());
             ApplicationNode started = new ApplicationNode(config);
-            LOG.info("{} listens on {}; data in {}", started.node.name(), config.listen(), config.directory());
+            LOG.info(
+                    "{} listens on {}; data in {}",
+                    started.node.name(),
+                    started.node.options().listen(),
+                    config.directory());
             return started;
         } catch (NodeStartException | StorageException e) {
             throw new SQLException(inSettings(e.getMessage()), "08001", 90020, e);
@@ -81,7 +90,7 @@ final class ApplicationNode implements EmbeddedNode {
     private void fail(String message) {
         String inSettings = inSettings(message);
         if (failure.completeExceptionally(new StorageException(StorageException.Kind.IO, inSettings))) {
-            LOG.error("The node at {} has stopped: {}", config.advertise(), inSettings);
+            LOG.error("The node in {} has stopped: {}", config.directory(), inSettings);
         }
     }
 
@@ -97,16 +106,17 @@ final class ApplicationNode implements EmbeddedNode {
                 client,
                 node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
                 () -> ClusterKeySpaces.status(
-                        clients.transport(), client.placement().nodes()),
+                        clients.transport(), node.nodes().stream().sorted().toList()),
                 this::closed,
                 () -> null,
                 () -> {});
     }
 
     private List<String> addresses() {
-        List<String> addresses = new ArrayList<>(List.of(config.advertise()));
+        List<String> addresses = new ArrayList<>(List.of(node.options().advertise()));
         addresses.addAll(config.peers());
         addresses.addAll(config.join());
+        addresses.addAll(node.nodes());
         return addresses.stream().distinct().toList();
     }
 
@@ -186,15 +196,22 @@ final class ApplicationNode implements EmbeddedNode {
     }
 
     @Override
+    public boolean isReady() {
+        return !hasFailed() && node.isReady();
+    }
+
+    @Override
     public void handOver() {
         if (!hasFailed()) {
-            node.transferLeaders();
+            node.handOver();
         }
     }
 
     @Override
     public void close() {
-        handOver();
+        if (!hasFailed()) {
+            node.leave();
+        }
         stop();
     }
 
@@ -207,7 +224,7 @@ final class ApplicationNode implements EmbeddedNode {
         try {
             node.close();
         } catch (IllegalStateException e) {
-            LOG.warn("The node at {} did not stop cleanly; committed data are on disk", config.advertise(), e);
+            LOG.warn("The node in {} did not stop cleanly; committed data are on disk", config.directory(), e);
         } finally {
             if (hasFailed()) {
                 // Running statements learn by their next attempt that the node has stopped.

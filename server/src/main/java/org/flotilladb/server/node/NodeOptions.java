@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.join.DiscoverySettings;
 
 /**
  * The configuration of a node.
@@ -28,6 +29,9 @@ import org.flotilladb.server.node.access.NodeSecurity;
  * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
  * @param role what the Store of the node does for the cluster
  * @param timing the timers of the node
+ * @param discovery how the node finds the others without a list; it may also find {@code listen} and {@code advertise}
+ * @param ephemeral whether the directory does not outlive the process
+ * @param http the address for probes, {@code HOST:PORT}; empty: none
  */
 public record NodeOptions(
         Path data,
@@ -42,7 +46,10 @@ public record NodeOptions(
         boolean acceptLostLog,
         boolean replaceLost,
         StoreRole role,
-        NodeTiming timing) {
+        NodeTiming timing,
+        DiscoverySettings discovery,
+        boolean ephemeral,
+        String http) {
     private static final long JOIN_TIMEOUT_MS = 30_000;
 
     /**
@@ -63,7 +70,26 @@ public record NodeOptions(
                 false,
                 false,
                 StoreRole.SERVER,
-                NodeTiming.DEFAULT);
+                NodeTiming.DEFAULT,
+                DiscoverySettings.NONE,
+                false,
+                "");
+    }
+
+    NodeOptions withListen(String address) {
+        return with(copy -> copy.listen = address);
+    }
+
+    public NodeOptions withDiscovery(DiscoverySettings other) {
+        return with(copy -> copy.discovery = other);
+    }
+
+    public NodeOptions withEphemeral(boolean other) {
+        return with(copy -> copy.ephemeral = other);
+    }
+
+    public NodeOptions withHttp(String address) {
+        return with(copy -> copy.http = address);
     }
 
     public NodeOptions withAdvertise(String address) {
@@ -136,6 +162,9 @@ public record NodeOptions(
         private boolean replaceLost;
         private StoreRole role;
         private NodeTiming timing;
+        private DiscoverySettings discovery;
+        private boolean ephemeral;
+        private String http;
 
         Copy(NodeOptions options) {
             data = options.data;
@@ -151,6 +180,9 @@ public record NodeOptions(
             replaceLost = options.replaceLost;
             role = options.role;
             timing = options.timing;
+            discovery = options.discovery;
+            ephemeral = options.ephemeral;
+            http = options.http;
         }
 
         NodeOptions toOptions() {
@@ -167,7 +199,10 @@ public record NodeOptions(
                     acceptLostLog,
                     replaceLost,
                     role,
-                    timing);
+                    timing,
+                    discovery,
+                    ephemeral,
+                    http);
         }
     }
 }

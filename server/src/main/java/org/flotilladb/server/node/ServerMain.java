@@ -31,7 +31,7 @@ public final class ServerMain {
         AtomicInteger code = new AtomicInteger();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> awaitStop(stopSignal, stopped, code), "flotilla-stop"));
         try {
-            printAddress(node, options);
+            printAddress(node);
             stopSignal.await();
             for (int i = 0; i < MAX_RESTARTS && !stopSignal.isRequested() && node.needsRestart(); i++) {
                 close(node, stopSignal.takeFatal() + " The node restarts.", new AtomicInteger(), new CountDownLatch(1));
@@ -40,11 +40,11 @@ public final class ServerMain {
                     code.set(1);
                     return 1;
                 }
-                printAddress(node, options);
+                printAddress(node);
                 stopSignal.await();
             }
             if (stopSignal.isRequested()) {
-                node.transferLeaders();
+                node.leave();
             }
             close(node, stopSignal.takeFatal(), code, stopped);
             return code.get();
@@ -63,7 +63,8 @@ public final class ServerMain {
         }
     }
 
-    private static void printAddress(ServerNode node, NodeOptions options) {
+    private static void printAddress(ServerNode node) {
+        NodeOptions options = node.options();
         String reached =
                 options.advertise().equals(options.listen()) ? "" : " and is reached at " + options.advertise();
         System.out.println(node.name() + " listens on " + options.listen() + reached

@@ -8,11 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterVersion;
@@ -51,18 +53,23 @@ import org.flotilladb.region.store.recovery.RegionCopy;
 import org.flotilladb.server.node.access.AuditLog;
 import org.flotilladb.server.node.access.ClientAuthenticator;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.http.HttpPort;
 import org.flotilladb.server.node.join.ClusterJoin;
 import org.flotilladb.server.node.join.CopyCheck;
 import org.flotilladb.server.node.join.JoinToken;
+import org.flotilladb.server.node.join.ListenAddress;
 import org.flotilladb.server.node.join.NodeHandshake;
+import org.flotilladb.server.node.join.NodeLobby;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.server.node.join.NodesOnlyAuthenticator;
 import org.flotilladb.server.node.join.PeersList;
 import org.flotilladb.server.node.join.StoreIdentity;
 import org.flotilladb.server.node.monitor.CorruptionRestart;
+import org.flotilladb.server.node.monitor.DiscoveryMonitor;
 import org.flotilladb.server.node.monitor.FoundingMonitor;
-import org.flotilladb.server.node.monitor.LeaderDrain;
 import org.flotilladb.server.node.monitor.MajorityMonitor;
 import org.flotilladb.server.node.monitor.MissingNodes;
+import org.flotilladb.server.node.monitor.NodeDeparture;
 import org.flotilladb.server.node.monitor.RemovalMonitor;
 import org.flotilladb.server.node.monitor.SecurityMonitor;
 import org.slf4j.Logger;
@@ -92,7 +99,7 @@ public final class ServerNode implements AutoCloseable {
     private final NodeSecurity security;
     private final boolean exposed;
     private final NodeHandshake policy;
-    private final Consumer<String> fatal;
+
     /** Completes when the directory belongs to a Store of a cluster. */
     private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
@@ -104,6 +111,15 @@ public final class ServerNode implements AutoCloseable {
     private final MissingNodes missing;
     private final FoundingMonitor founding;
     private final MajorityMonitor majority;
+    private final RemovalMonitor removal;
+    private final NodeDeparture departure;
+    private final NodeProbes probes;
+
+    /** With the addresses that discovery has found. */
+    private final NodeOptions options;
+
+    /** Whether the node empties its directory when its Store is removed, and can then join again. */
+    private final boolean startsOver;
 
     /**
      * Starts the node. The data directory determines the Store, whatever the lists of nodes contain.
@@ -121,17 +137,14 @@ public final class ServerNode implements AutoCloseable {
         return new ServerNode(options, limits, fatal, notice);
     }
 
-    private ServerNode(NodeOptions options, NodeLimits limits, Consumer<String> fatal, Consumer<String> notice) {
-        this.fatal = fatal;
-        String own = options.advertise();
-        List<String> join = options.join();
-        List<String> given = options.peers().isEmpty() && join.isEmpty() ? List.of(own) : options.peers();
-        PeersList.check(own, given);
-        replacesLost = options.replaceLost();
-        security = options.security();
-        InetSocketAddress address = address(options);
-        exposed = security.isExposed(address.getAddress());
-        Path path = options.data();
+    private ServerNode(NodeOptions wanted, NodeLimits limits, Consumer<String> fatal, Consumer<String> notice) {
+        PeersList.check(wanted.peers());
+        replacesLost = wanted.replaceLost() || wanted.ephemeral();
+        security = wanted.security();
+        if (!wanted.discovery().isOn()) {
+            address(wanted);
+        }
+        Path path = wanted.data();
         if (StoreDirectories.haveSeveralStores(path)) {
             throw new NodeStartException("The database in " + path + " has several Stores, in " + path
                     + "/node-1 and so on: start one server for each of these directories, each with the same"
@@ -139,8 +152,22 @@ public final class ServerNode implements AutoCloseable {
         }
         boolean started = false;
         try {
+            probes = keep(new NodeProbes());
+            serveHttp(wanted.http());
             directory = keep(DataDirectory.open(path));
+            keep(this::clearIfLeft);
             threads = keep(new NettyThreads("flotilla-net", limits.networkThreads()));
+            NodeLobby lobby = wanted.discovery().isOn()
+                    ? keep(new NodeLobby(wanted.discovery(), threads, security, notice))
+                    : null;
+            options = lobby == null ? wanted : withOwnAddress(wanted, lobby);
+            String own = options.advertise();
+            List<String> join = nodesToJoin(options);
+            List<String> given = join.isEmpty() && !options.peers().isEmpty() ? options.peers() : List.of(own);
+            InetSocketAddress address = address(options);
+            exposed = security.isExposed(address.getAddress());
+            startsOver = options.ephemeral() && (lobby != null || !join.isEmpty() || given.size() > 1);
+            clearIfRemoved(notice);
             LogStore logs = keep(
                     options.acceptLostLog()
                             ? RocksLogStore.openLost(directory.logPath())
@@ -156,12 +183,14 @@ public final class ServerNode implements AutoCloseable {
             scans = keep(new ThreadScheduler("flotilla-scan", limits.networkThreads()));
             if (directory.storeId() != 0) {
                 ClusterRecord.adopt(data, directory.storeId());
+            } else if (ClusterRecord.read(data) == null && lobby != null) {
+                StoreIdentity.keep(directory, lobby.enter(data, joinRequest().build(), scheduler));
             } else if (ClusterRecord.read(data) == null) {
-                join(scheduler, data, address, options, notice);
+                join(scheduler, data, address, notice);
             }
             KnownCluster known = ClusterRecord.read(data);
             if (known != null) {
-                rejectCopy(known, options, notice);
+                rejectCopy(known, notice);
             }
             if (known == null && options.role() == StoreRole.WITNESS && given.size() < 3) {
                 throw new NodeStartException(
@@ -174,19 +203,22 @@ public final class ServerNode implements AutoCloseable {
             peers = knowsCluster ? seeds(own, listsAllNodes ? sorted : join) : sorted;
             nodeId = knowsCluster && !isOnlyInitialMember(known) ? 0 : peers.indexOf(own) + 1;
             long listHash = hash(knowsCluster ? known.getInit().getNodeAddressesList() : peers);
-            policy = new NodeHandshake(directory, nodeId, peers, listHash, fatal);
+            policy = new NodeHandshake(directory, nodeId, peers, listHash, message -> {
+                // The other nodes reject a Store that has left as planned.
+                if (!isEnding()) {
+                    fatal.accept(message);
+                }
+            });
             NettyTransport transport = keep(new NettyTransport(threads, policy, security.client(), () -> {}));
             DiskQuota disk = new DiskQuota(directory, limits.diskBytes());
             store = new Store(
-                    StoreSettings.of(nodeId, peers, options.timing().groups(), true)
+                    storeSettings(nodeId, peers)
                             .withCommits(CommitSettings.syncedBy(
                                     syncs, Runtime.getRuntime().availableProcessors()))
                             .withBackground(background)
                             .withRowPrograms(SqlRowProgram::load)
                             .withFoundingByAll()
                             .withSplits(options.splits())
-                            .withLabels(options.labels())
-                            .withRole(options.role())
                             .withKnownVersions(MemoryBudget.knownVersions())
                             .withLogs(limits.logs())
                             .withDisk(disk::usableBytes, disk.reserveBytes())
@@ -203,6 +235,9 @@ public final class ServerNode implements AutoCloseable {
             background.onError(store::taskFailed);
             syncs.onError(store::taskFailed);
             policy.serves(store);
+            if (lobby != null) {
+                lobby.close();
+            }
             keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests(true)));
             store.start();
             missing = new MissingNodes(transport, () -> others(own, data));
@@ -216,20 +251,102 @@ public final class ServerNode implements AutoCloseable {
                             missing::find,
                             message -> LOG.warn("{}", message))
                     .start());
-            keep(RemovalMonitor.watch(scheduler, store, notice, fatal));
+            removal = keep(RemovalMonitor.watch(scheduler, store, notice, fatal));
             keep(new SecurityMonitor(
                             scheduler, new SystemClock(), security::warning, message -> LOG.warn("{}", message))
                     .start());
             healing = keep(CorruptionRestart.watch(scheduler, store::hasDamage, directory.dataPath(), fatal));
+            if (lobby != null) {
+                keep(new DiscoveryMonitor(this::strangers, missing));
+            }
+            departure = new NodeDeparture(store, missing, options.ephemeral());
+            probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
+            probes.started(store, departure, keep(new LoginKeySpace(this, own, peers)));
             started = true;
         } catch (BindException e) {
-            throw cannotListen(options.listen(), e);
+            throw cannotListen(wanted.listen(), e);
         } catch (IOException e) {
-            throw new NodeStartException("Cannot listen on " + options.listen() + ": " + e.getMessage() + ".");
+            throw new NodeStartException("Cannot listen on " + wanted.listen() + ": " + e.getMessage() + ".");
         } finally {
             if (!started) {
                 close();
             }
+        }
+    }
+
+    private void serveHttp(String address) {
+        try {
+            if (!address.isEmpty()) {
+                keep(new HttpPort(ListenAddress.socket("--http", address), probes.pages()));
+            }
+        } catch (IOException e) {
+            throw new NodeStartException("Cannot listen on " + address + " (" + e.getMessage()
+                    + "): stop the other process or choose another --http.");
+        }
+    }
+
+    private NodeOptions withOwnAddress(NodeOptions wanted, NodeLobby lobby) {
+        probes.startWaitsFor(lobby::waitsFor);
+        ListenAddress own = lobby.open(
+                new ListenAddress(wanted.listen(), wanted.advertise()),
+                security.isEncrypted() ? new NodesOnlyAuthenticator() : null);
+        return wanted.withListen(own.listen()).withAdvertise(own.advertise());
+    }
+
+    /** A node that is not one of the peers joins them. */
+    private static List<String> nodesToJoin(NodeOptions options) {
+        return options.peers().isEmpty() || options.peers().contains(options.advertise())
+                ? options.join()
+                : options.peers();
+    }
+
+    /** All nodes that the options name. */
+    private List<String> namedNodes() {
+        return Stream.of(options.peers(), options.join(), options.discovery().resolve())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** The addresses of the discovery at which this node knows no Store. */
+    private Collection<String> strangers() {
+        Set<String> listed = new TreeSet<>(options.discovery().resolve());
+        listed.removeAll(nodes());
+        return listed;
+    }
+
+    private StoreSettings storeSettings(int position, List<String> nodes) {
+        return StoreSettings.of(position, nodes, options.timing().groups(), true)
+                .withLabels(options.labels())
+                .withRole(options.role())
+                .withEphemeral(options.ephemeral());
+    }
+
+    private JoinRequest.Builder joinRequest() {
+        return JoinRequest.newBuilder()
+                .setAddress(options.advertise())
+                .addAllLabels(storeSettings(0, List.of()).labels())
+                .setToken(JoinToken.of(directory.path()))
+                .setReplaceLost(options.replaceLost());
+    }
+
+    /** An ephemeral directory may outlive its process nevertheless, such as the volume of a pod whose container restarts. */
+    private void clearIfRemoved(Consumer<String> notice) {
+        if (!startsOver || directory.storeId() == 0) {
+            return;
+        }
+        try (NettyTransport transport =
+                new NettyTransport(threads, HandshakePolicy.CLIENT, security.client(), () -> {})) {
+            if (ClusterJoin.hasRemoved(transport, namedNodes(), directory.clusterId(), directory.storeId())) {
+                notice.accept("The cluster has replaced Store " + Long.toHexString(directory.storeId())
+                        + ". This node empties its directory and joins again.");
+                directory.clear();
+            }
+        }
+    }
+
+    private void clearIfLeft() {
+        if (startsOver && store != null && store.hasLeft()) {
+            directory.clear();
         }
     }
 
@@ -263,18 +380,13 @@ public final class ServerNode implements AutoCloseable {
      * Requests a Store for an empty directory from a running cluster, and writes its identity to the disk. Does nothing
      * if the node belongs to a cluster that has not started yet.
      */
-    private void join(
-            ThreadScheduler scheduler,
-            KvStore data,
-            InetSocketAddress address,
-            NodeOptions options,
-            Consumer<String> notice)
+    private void join(ThreadScheduler scheduler, KvStore data, InetSocketAddress address, Consumer<String> notice)
             throws IOException {
-        boolean isNew = !options.join().isEmpty();
-        List<String> listed = isNew ? options.join() : List.copyOf(new TreeSet<>(options.peers()));
+        boolean isNew = !nodesToJoin(options).isEmpty();
+        List<String> listed = isNew ? nodesToJoin(options) : List.copyOf(new TreeSet<>(options.peers()));
         String own = options.advertise();
         List<String> others = seeds(own, listed).stream().skip(1).toList();
-        if (!isNew && (!options.replaceLost() || others.isEmpty())) {
+        if (!isNew && (!replacesLost || others.isEmpty())) {
             return;
         }
         // A node that cannot listen must not join, so the address is checked first.
@@ -290,14 +402,17 @@ public final class ServerNode implements AutoCloseable {
             if (!isNew && !ClusterJoin.findsCluster(transport, others)) {
                 return;
             }
-            JoinRequest request = JoinRequest.newBuilder()
-                    .setAddress(own)
-                    .setToken(JoinToken.of(directory.path()))
-                    .setFounder(isNew ? 0 : listed.indexOf(own) + 1)
-                    .setReplaceLost(options.replaceLost())
-                    .build();
+            JoinRequest request = isNew
+                    ? joinRequest().build()
+                    : joinRequest()
+                            .setFounder(listed.indexOf(own) + 1)
+                            .setReplaceLost(true)
+                            .build();
+            String option = (options.join().isEmpty() ? "--peers " : "--join ")
+                    + String.join(",", others)
+                    + (isNew && options.join().isEmpty() ? ", which lacks this node's " + own + "," : "");
             JoinResponse joined =
-                    ClusterJoin.ask(transport, scheduler, others, request, options.joinTimeoutMs(), notice);
+                    ClusterJoin.ask(transport, scheduler, option, others, request, options.joinTimeoutMs(), notice);
             if (isNew && options.role() == StoreRole.WITNESS && joined.getClusterVersion() < ClusterVersion.WITNESSES) {
                 throw new NodeStartException("The cluster does not know witnesses yet: upgrade all its nodes first.");
             }
@@ -308,14 +423,12 @@ public final class ServerNode implements AutoCloseable {
         }
     }
 
-    private void rejectCopy(KnownCluster known, NodeOptions options, Consumer<String> notice) {
-        List<String> others =
-                Stream.of(options.peers(), options.join()).flatMap(List::stream).toList();
+    private void rejectCopy(KnownCluster known, Consumer<String> notice) {
         CopyCheck.check(
                 () -> new NettyTransport(threads, HandshakePolicy.CLIENT, security.client(), () -> {}),
                 known,
                 options.advertise(),
-                others,
+                namedNodes(),
                 options.joinTimeoutMs(),
                 notice);
     }
@@ -339,13 +452,7 @@ public final class ServerNode implements AutoCloseable {
 
     private static InetSocketAddress address(NodeOptions options) {
         String listen = options.listen();
-        int colon = listen.lastIndexOf(':');
-        InetSocketAddress address =
-                new InetSocketAddress(listen.substring(0, colon), Integer.parseInt(listen.substring(colon + 1)));
-        if (address.getAddress() == null) {
-            throw new NodeStartException(
-                    "The host of --listen " + listen + " is unknown: use an address of this machine.");
-        }
+        InetSocketAddress address = ListenAddress.socket("--listen", listen);
         options.security().check(listen, address.getAddress(), options.advertise());
         return address;
     }
@@ -382,9 +489,37 @@ public final class ServerNode implements AutoCloseable {
         return missing.find().thenApply(MissingNodes.Found::missing);
     }
 
-    /** Transfers leadership to other nodes before a stop. Takes a second or two at most. */
-    void transferLeaders() {
-        LeaderDrain.transferLeaders(store, missing);
+    /** Returns the addresses of this node and of the other members of its cluster. */
+    List<String> nodes() {
+        return seeds(
+                options.advertise(),
+                otherNodes().completeOnTimeout(List.of(), 1, TimeUnit.SECONDS).join());
+    }
+
+    /** The options, with the addresses that discovery has found. */
+    NodeOptions options() {
+        return options;
+    }
+
+    /** Whether another node may end now. Takes a few seconds at most. */
+    boolean isReady() {
+        return probes.whyNotReady().join().isEmpty();
+    }
+
+    /** Transfers votes and leaders to other nodes before a stop. The node continues to serve. */
+    void handOver() {
+        removal.close();
+        departure.handOver();
+    }
+
+    /** Like {@link #handOver}, immediately before the stop. An ephemeral Store leaves its cluster. */
+    void leave() {
+        removal.close();
+        departure.leave();
+    }
+
+    private boolean isEnding() {
+        return departure != null && departure.hasBegun();
     }
 
     /** Whether the node belongs to a cluster. A node of a new cluster belongs to it when the cluster has started. */
@@ -445,14 +580,15 @@ public final class ServerNode implements AutoCloseable {
 
     /**
      * Whether the node has stopped because of damaged data that a restart repairs, or because the cluster rejects its
-     * empty directory. With {@code --replace-lost}, a restart then replaces its Store.
+     * empty directory. With {@code --replace-lost}, a restart then replaces its Store. An ephemeral node whose Store was removed joins again.
      */
     boolean needsRestart() {
         boolean stopped = store.failure() instanceof StorageException cause
                 && cause.kind() == StorageException.Kind.CORRUPT
                 && DatabaseRepair.isNoted(directory.dataPath());
         boolean emptied = replacesLost && !hasCluster() && policy.isRejected();
-        return stopped || emptied || healing.isRestartWanted();
+        boolean replaced = startsOver && (store.hasLeft() || policy.isRejected());
+        return stopped || emptied || replaced || healing.isRestartWanted();
     }
 
     /** Whether the Store has stopped because of a failure and its directory contains data. */

@@ -97,8 +97,9 @@ class ApplicationNodeTest {
     void messagesNameSettingsInsteadOfOptions() throws Exception {
         try (FlotillaDataSource source = source("n1", "main")) {
             source.setPeers(ReservedPorts.address());
+            source.setStartTimeoutMs(100);
             SQLException e = assertThrows(SQLException.class, source::getConnection);
-            assertTrue(e.getMessage().contains("is not in PEERS"), e.getMessage());
+            assertTrue(e.getMessage().matches("No node of PEERS .*, which lacks this node's .*"), e.getMessage());
             source.setPeers(null);
             source.setLabel("room=1");
             e = assertThrows(SQLException.class, source::getConnection);

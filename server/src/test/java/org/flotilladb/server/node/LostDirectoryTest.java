@@ -90,7 +90,8 @@ class LostDirectoryTest {
     void emptyNodeReceivesNewStoreAndAllReplicas() throws Exception {
         stop(2);
         start(2, "empty", 30_000);
-        await("SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'REMOVED'", "1");
+        await("SELECT COUNT(*) FROM FLOTILLA.STORES", "3");
+        await("SELECT COUNT(*) FROM FLOTILLA.STORES WHERE NOT ALIVE", "0");
         await(INCOMPLETE_REGIONS, "0");
         // The new replicas form a majority without the first node.
         await("SELECT COUNT(*) FROM FLOTILLA.STORES WHERE ALIVE AND PLACEMENT", "3");

@@ -184,7 +184,6 @@ class ServerNodeTest {
     @Test
     void invalidOptionsAreReportedImmediately() throws Exception {
         List<String> three = ReservedPorts.addresses(3);
-        assertTrue(rejection("n", "127.0.0.1:1", three).contains("is not in --peers"));
         assertTrue(rejection("n", three.get(0), List.of(three.get(0), three.get(0)))
                 .contains("names a node twice"));
         assertTrue(rejection("n", three.get(0), three.subList(0, 2)).contains("name 1, 3 or 5"));

@@ -302,6 +302,7 @@ class ModuleDependencyTest {
                                 PROTO,
                                 PROTOBUF,
                                 SLF4J,
+                                "com.sun.net.httpserver",
                                 "com.sun.management..")),
                 new Module(
                         "cli",

@@ -22,6 +22,7 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;

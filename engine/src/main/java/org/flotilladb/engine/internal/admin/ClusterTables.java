@@ -54,6 +54,7 @@ public final class ClusterTables {
                 "STORES",
                 FEW,
                 session -> cluster(session).stores().stream()
+                        .filter(store -> !store.state().equals("REMOVED"))
                         .map(ClusterTables::row)
                         .iterator(),
                 column("STORE_ID", TEXT),

@@ -16,6 +16,7 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
@@ -94,6 +95,17 @@ public final class FlotillaFunctions {
             throw SqlErrorConverter.convert(e).getSQLException();
         }
         return result;
+    }
+
+    /** {@code SELECT FLOTILLA_READY()}: whether a node may end now. */
+    public static boolean ready(Connection connection) throws SQLException {
+        SessionLocal session =
+                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        try {
+            return ReadinessCheck.missing(CatalogMirror.of(session).keySpace().clusterAdmin()) == null;
+        } catch (KeySpaceException e) {
+            return false;
+        }
     }
 
     /** {@code SELECT * FROM FLOTILLA_STATUS()}: returns the counters of all nodes that respond. */

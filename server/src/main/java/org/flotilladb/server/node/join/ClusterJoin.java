@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.join;
 
+import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -11,10 +12,13 @@ import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
+import org.flotilladb.proto.ListStoresRequest;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
+import org.flotilladb.proto.StoreState;
+import org.flotilladb.proto.StoreStatus;
 import org.flotilladb.region.runtime.Scheduler;
 
 /**
@@ -23,6 +27,7 @@ import org.flotilladb.region.runtime.Scheduler;
  */
 public final class ClusterJoin implements MessageTransport.ResponseHandler {
     private static final long REQUEST_TIMEOUT_MS = 5000;
+    private static final int MAX_HOPS = 3;
     private static final long PAUSE_NS = 200_000_000L;
     private static final long FIRST_NOTICE_MS = 3000;
     private static final long NOTICE_EVERY_MS = 10_000;
@@ -41,12 +46,21 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
     private int next;
     private String asked;
 
-    private ClusterJoin(MessageTransport transport, Scheduler scheduler, List<String> seeds, JoinRequest join) {
+    /** The time limit is over. The cluster may accept the node later. */
+    static final class NotAcceptedException extends NodeStartException {
+        private static final long serialVersionUID = 1L;
+
+        NotAcceptedException(String message) {
+            super(message);
+        }
+    }
+
+    private ClusterJoin(
+            MessageTransport transport, Scheduler scheduler, String option, List<String> seeds, JoinRequest join) {
         this.transport = transport;
         this.scheduler = scheduler;
         this.seeds = seeds;
-        // An initial member that has lost its directory has no --join.
-        option = (join.getFounder() == 0 ? "--join " : "--peers ") + String.join(",", seeds);
+        this.option = option;
         request = Envelope.newBuilder()
                 .setPlacementRequest(PlacementRequest.newBuilder()
                         .setJoin(join.toBuilder().setHighestVersion(ClusterVersion.HIGHEST)))
@@ -64,9 +78,38 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
                 .containsValue(true);
     }
 
+    /** Whether the cluster of these nodes confirms that it has removed a Store. Takes a few seconds at most. */
+    public static boolean hasRemoved(MessageTransport transport, List<String> nodes, long clusterId, long storeId) {
+        Envelope list = Envelope.newBuilder()
+                .setPlacementRequest(
+                        PlacementRequest.newBuilder().setListStores(ListStoresRequest.getDefaultInstance()))
+                .build();
+        List<String> asked = nodes;
+        for (int hops = 0; hops < MAX_HOPS && !asked.isEmpty(); hops++) {
+            Collection<PlacementResponse> answers = NodeQuery.askAll(
+                            transport, asked, list, Envelope::getPlacementResponse)
+                    .values();
+            for (PlacementResponse answer : answers) {
+                if (answer.getListStores().getClusterId() == clusterId) {
+                    return answer.getListStores().getStoresList().stream()
+                            .map(StoreStatus::getStore)
+                            .anyMatch(
+                                    store -> store.getId() == storeId && store.getState() == StoreState.STORE_REMOVED);
+                }
+            }
+            asked = answers.stream()
+                    .map(answer -> answer.getError().getLeaderAddress())
+                    .filter(leader -> !leader.isEmpty())
+                    .distinct()
+                    .toList();
+        }
+        return false;
+    }
+
     /**
      * Repeats the request until the cluster has responded or the time limit is reached.
      *
+     * @param option the option with the nodes, for messages
      * @param join the request with the token on disk; the cluster gives the same Store for the same token
      * @param notice receives a message every few seconds while no node has accepted this one
      * @throws NodeStartException with a message for the user
@@ -74,17 +117,18 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
     public static JoinResponse ask(
             MessageTransport transport,
             Scheduler scheduler,
+            String option,
             List<String> seeds,
             JoinRequest join,
             long limitMs,
             Consumer<String> notice) {
-        ClusterJoin joining = new ClusterJoin(transport, scheduler, seeds, join);
+        ClusterJoin joining = new ClusterJoin(transport, scheduler, option, seeds, join);
         joining.send(seeds.get(0));
         joining.scheduleNotice(notice, FIRST_NOTICE_MS, limitMs);
         try {
             return joining.result.get(limitMs, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            throw new NodeStartException("No node of " + joining.option
+            throw new NotAcceptedException("No node of " + joining.option
                     + " has accepted this one within " + limitMs / 1000 + " s (" + joining.why()
                     + "): check that the addresses are right and that most nodes of the cluster run.");
         } catch (ExecutionException e) {

@@ -10,19 +10,16 @@ public final class PeersList {
     private PeersList() {}
 
     /**
-     * Checks the list of the node with the address {@code own}. An empty list is valid.
+     * Checks a list. An empty list is valid.
      *
      * @throws NodeStartException if the list is invalid
      */
-    public static void check(String own, List<String> given) {
+    public static void check(List<String> given) {
         if (given.isEmpty()) {
             return;
         }
         TreeSet<String> peers = new TreeSet<>(given);
-        if (!peers.contains(own)) {
-            throw new NodeStartException("This node's " + own + " is not in --peers " + String.join(",", peers)
-                    + ": the list must contain the address of each node, including this one.");
-        }
+
         if (peers.size() != given.size()) {
             throw new NodeStartException("--peers names a node twice: " + String.join(",", given) + ".");
         }

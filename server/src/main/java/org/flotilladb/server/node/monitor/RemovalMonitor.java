@@ -39,6 +39,9 @@ public final class RemovalMonitor implements AutoCloseable {
     }
 
     private void check() {
+        if (closed) {
+            return;
+        }
         if (store.hasLeft()) {
             fatal.accept("Store " + Long.toHexString(store.storeId())
                     + " has left the cluster, and its data directory cannot be used again. To add the node again,"

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli.connect;
+package org.flotilladb.engine.keyspace;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +14,16 @@ import org.flotilladb.engine.keyspace.ClusterAdmin.RegionPage;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 
 /**
- * Determines whether another node may be restarted: every Region and the Placement Driver have all their replicas, and
- * these respond and have caught up.
+ * Determines whether a node may end now: every Region and the Placement Driver have all their replicas, and these respond, have caught up
+ * and stay. An ephemeral node is ready when it, or another node, can take over from each ephemeral voter without a copy.
  */
-final class ReadinessCheck {
+public final class ReadinessCheck {
     private static final Set<String> IN_SERVICE = Set.of("UP", "WITHOUT_LEADERS");
+
+    private static final String ENDING = "ENDING";
+
+    /** A Store counts as alive for longer. But it may have been killed, and the end of another one would then stop the cluster. */
+    private static final long MAX_SILENT_MS = 3000;
 
     private final Map<Long, StoreLine> stores = new TreeMap<>();
     private final int replicas;
@@ -30,6 +35,16 @@ final class ReadinessCheck {
         goneAfterMs = Long.parseLong(settings.get("gone_after_ms"));
     }
 
+    /** Returns what is missing for the node in this process, or for the cluster if there is none. Null if nothing is. */
+    public static String missing(ClusterAdmin cluster) {
+        List<StoreLine> stores = cluster.stores();
+        Set<Long> local = stores.stream()
+                .filter(store -> store.address().equals(cluster.localAddress()) && !isGone(store))
+                .map(StoreLine::id)
+                .collect(Collectors.toSet());
+        return missing(stores, cluster.settings(), cluster::regions, local);
+    }
+
     /**
      * Returns what is missing, or null if nothing is.
      *
@@ -37,14 +52,14 @@ final class ReadinessCheck {
      * @param regions returns the page of Regions that begins with a key
      * @param asked the Stores of the nodes that the user has named
      */
-    static String missing(
+    public static String missing(
             List<StoreLine> stores,
             Map<String, String> settings,
             Function<byte[], RegionPage> regions,
             Set<Long> asked) {
         ReadinessCheck check = new ReadinessCheck(stores, settings);
         String missing = check.missingStore(asked);
-        return missing != null ? missing : check.missingReplicas(regions);
+        return missing != null ? missing : check.missingReplicas(regions, asked);
     }
 
     private String missingStore(Set<Long> asked) {
@@ -52,6 +67,9 @@ final class ReadinessCheck {
             StoreLine store = stores.get(id);
             if (store == null || !store.alive()) {
                 return name(id) + " has sent no heartbeat to the Placement Driver yet";
+            }
+            if (store.state().equals(ENDING)) {
+                return name(id) + " is ending";
             }
             if (store.state().equals("WITHOUT_LEADERS")) {
                 return name(id) + " is prepared for a restart";
@@ -73,21 +91,48 @@ final class ReadinessCheck {
                 : null;
     }
 
-    private String missingReplicas(Function<byte[], RegionPage> pages) {
+    private String missingReplicas(Function<byte[], RegionPage> pages, Set<Long> asked) {
+        int withoutStandby = 0;
         List<RegionLine> incomplete = new ArrayList<>();
         int regions = 0;
         for (byte[] next = {}; next != null; ) {
             RegionPage page = pages.apply(next);
             regions += page.regions().size();
             page.regions().stream().filter(region -> !isComplete(region)).forEach(incomplete::add);
+            withoutStandby += (int) page.regions().stream()
+                    .filter(region -> lacksStandby(region, asked))
+                    .count();
             next = page.next();
         }
         if (regions == 0) {
             return "the Placement Driver does not know the Regions yet";
         }
-        return incomplete.isEmpty()
+        if (!incomplete.isEmpty()) {
+            return incomplete.size() + " of " + regions + " Regions lack replicas: " + describe(incomplete.get(0));
+        }
+        return withoutStandby == 0
                 ? null
-                : incomplete.size() + " of " + regions + " Regions lack replicas: " + describe(incomplete.get(0));
+                : withoutStandby + " of " + regions
+                        + " Regions have no complete replica that could take over a vote yet";
+    }
+
+    /** The voters do not wait for the standby. Otherwise a new node would make all old ones unready while it copies their data. */
+    private boolean lacksStandby(RegionLine region, Set<Long> asked) {
+        List<Long> voters = voters(region).stream().map(PeerPlace::storeId).toList();
+        return voters.stream().anyMatch(this::isEphemeral)
+                && asked.stream()
+                        .anyMatch(id -> isEphemeral(id) && !hasLabel(id, "role=witness") && !voters.contains(id))
+                && region.peers().stream()
+                        .noneMatch(peer -> !voters.contains(peer.storeId()) && isCaughtUp(region, peer));
+    }
+
+    private boolean isEphemeral(long storeId) {
+        return hasLabel(storeId, "directory=ephemeral");
+    }
+
+    private boolean hasLabel(long storeId, String label) {
+        StoreLine store = stores.get(storeId);
+        return store != null && List.of(store.labels().split(",")).contains(label);
     }
 
     private boolean isComplete(RegionLine region) {
@@ -127,8 +172,13 @@ final class ReadinessCheck {
         StoreLine store = stores.get(storeId);
         return store == null
                 || !store.alive()
-                || store.state().equals("GONE")
-                || store.state().equals("REMOVED");
+                || store.silentMs() > MAX_SILENT_MS
+                || store.state().equals(ENDING)
+                || isGone(store);
+    }
+
+    private static boolean isGone(StoreLine store) {
+        return store.state().equals("GONE") || store.state().equals("REMOVED");
     }
 
     private int usableStores() {

@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli.connect;
+package org.flotilladb.engine.keyspace;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -68,6 +68,34 @@ class ReadinessCheckTest {
         stores.set(1, store(2, "WITHOUT_LEADERS", true));
         assertEquals("n2 is prepared for a restart", missing(2L));
         assertNull(missing(1L));
+    }
+
+    @Test
+    void voterThatEndsOrHasMissedHeartbeatsIsMissing() {
+        stores.set(2, store(3, "ENDING", true));
+        assertEquals("the Placement Driver lacks its member on n3", missing(1L));
+        assertEquals("n3 is ending", missing(3L));
+        stores.set(2, new StoreLine(3, "n3", "UP", true, 4000, "", 1, 0, 0, 0, 0, 0, 0, true));
+        assertEquals("the Placement Driver lacks its member on n3", missing(1L));
+    }
+
+    @Test
+    void newEphemeralStoreIsReadyWhenEachRegionHasACompleteLearner() {
+        stores.clear();
+        for (long id = 1; id <= 4; id++) {
+            stores.add(new StoreLine(
+                    id, "n" + id, "UP", true, 10, "zone=a,directory=ephemeral", 1, 0, 0, 0, 0, 0, 0, id < 4));
+        }
+        String lacking = "1 of 1 Regions have no complete replica that could take over a vote yet";
+        assertEquals(lacking, missing(4L));
+        assertNull(missing(1L));
+
+        regions.set(0, region(7, 3, List.of(14L), List.of()));
+        regions.get(0).peers().add(new PeerPlace(14, 4, "learner"));
+        assertEquals(lacking, missing(4L));
+        regions.set(0, region(7, 3, List.of(), List.of()));
+        regions.get(0).peers().add(new PeerPlace(14, 4, "learner"));
+        assertNull(missing(4L));
     }
 
     @Test

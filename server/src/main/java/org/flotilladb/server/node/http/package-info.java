@@ -1,0 +1,5 @@
+/** The HTTP port of a node, for probes. Depends on no other package of the server. */
+@NullMarked
+package org.flotilladb.server.node.http;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,190 @@
+package org.flotilladb.server.node.join;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.flotilladb.proto.ClusterApplicant;
+import org.flotilladb.proto.Handshake;
+import org.flotilladb.proto.JoinRequest;
+import org.flotilladb.proto.KnownCluster;
+import org.flotilladb.proto.netty.ConnectionAuthenticator;
+import org.flotilladb.proto.netty.HandshakePolicy;
+import org.flotilladb.proto.netty.NettyServer;
+import org.flotilladb.proto.netty.NettyThreads;
+import org.flotilladb.proto.netty.NettyTransport;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.runtime.Scheduler;
+import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.runtime.system.SystemClock;
+import org.flotilladb.region.store.cluster.ClusterDiscovery;
+import org.flotilladb.region.store.common.ClusterRecord;
+import org.flotilladb.server.node.access.NodeSecurity;
+
+/**
+ * The start of a node with discovery. The lobby finds the address of the node, and holds its port until the Store runs. Other nodes learn
+ * there whether they may found a cluster with this one. One thread at a time calls its methods, except for {@link #waitsFor}.
+ */
+public final class NodeLobby implements AutoCloseable {
+    /** The cluster may have ended or moved in this time, so the search then begins again. */
+    private static final long JOIN_ATTEMPT_MS = 15_000;
+
+    private static final long FIRST_NOTICE_MS = 3000;
+    private static final long NOTICE_EVERY_MS = 10_000;
+
+    private final DiscoverySettings settings;
+    private final NettyThreads threads;
+    private final NodeSecurity security;
+    private final Consumer<String> notice;
+    private final NettyTransport transport;
+    private final ClusterDiscovery discovery;
+    private final long beganNs = System.nanoTime();
+    private long nextNoticeMs = FIRST_NOTICE_MS;
+    private volatile NettyServer server;
+
+    /** @param notice receives a message every few seconds while the node waits */
+    public NodeLobby(DiscoverySettings settings, NettyThreads threads, NodeSecurity security, Consumer<String> notice) {
+        this.settings = settings;
+        this.threads = threads;
+        this.security = security;
+        this.notice = notice;
+        transport = new NettyTransport(threads, HandshakePolicy.CLIENT, security.client(), () -> {});
+        discovery = new ClusterDiscovery(transport, new SystemClock(), SeededRandom.fromSystem(), FailPoints.OFF);
+    }
+
+    /**
+     * Binds the address of this node, and returns it. Of several addresses on this machine, the first free one is taken.
+     *
+     * @param given the addresses that the user has given; they may be empty
+     * @param authenticator accepts other nodes
+     */
+    public ListenAddress open(ListenAddress given, ConnectionAuthenticator authenticator) {
+        List<ListenAddress> possible = given.complete(settings.sockets());
+        while (possible.isEmpty()) {
+            pause("an address of " + settings + ", where the name server must also list nodes that are not ready");
+            possible = given.complete(settings.sockets());
+        }
+        List<String> errors = new ArrayList<>();
+        for (ListenAddress own : possible) {
+            InetSocketAddress socket = ListenAddress.socket("--listen", own.listen());
+            security.check(own.listen(), socket.getAddress(), own.advertise());
+            try {
+                server = NettyServer.bind(threads, socket, new Greetings(), security.server(authenticator), discovery);
+                return own;
+            } catch (IOException e) {
+                errors.add(own.listen() + " (" + e.getMessage() + ")");
+            }
+        }
+        throw new NodeStartException(
+                "Cannot listen on " + String.join(" or ", errors)
+                        + ": the port is in use or the address is not of this machine; stop the other process or choose another --listen.");
+    }
+
+    /**
+     * Makes the empty data store that of a Store: of a founder of a new cluster, or of a Store that has joined one.
+     *
+     * @param request the address, the labels and the durable token of this node
+     */
+    public KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler) {
+        while (true) {
+            ClusterDiscovery.Found found = search(request);
+            if (found.storeId() != 0) {
+                return ClusterRecord.found(data, found.init(), found.storeId());
+            }
+            JoinRequest join = request.toBuilder()
+                    .setClusterId(found.init().getClusterId())
+                    .build();
+            long leftMs = settings.timeoutMs() - elapsedMs();
+            try {
+                long limitMs = Math.max(1000, Math.min(leftMs, JOIN_ATTEMPT_MS));
+                return ClusterRecord.join(
+                        data,
+                        ClusterJoin.ask(
+                                transport,
+                                scheduler,
+                                settings.toString(),
+                                found.members(),
+                                join,
+                                limitMs,
+                                message -> {}));
+            } catch (ClusterJoin.NotAcceptedException e) {
+                if (leftMs <= JOIN_ATTEMPT_MS) {
+                    throw e;
+                }
+                notice.accept(e.getMessage() + " This node tries again.");
+            }
+        }
+    }
+
+    private ClusterDiscovery.Found search(JoinRequest request) {
+        discovery.search(ClusterApplicant.newBuilder()
+                .setToken(request.getToken())
+                .setAddress(request.getAddress())
+                .addAllLabels(request.getLabelsList())
+                .setExpected((int) settings.expected())
+                .build());
+        while (discovery.found() == null) {
+            discovery.ask(settings.resolve());
+            pause(discovery.waitsFor());
+        }
+        return discovery.found();
+    }
+
+    private void pause(String waitsFor) {
+        String text = "This node has found no cluster at " + String.join(",", settings.names()) + ", and waits for "
+                + waitsFor;
+        if (discovery.found() == null && elapsedMs() >= settings.timeoutMs()) {
+            throw new NodeStartException(text + ". It gives up after " + settings.timeoutMs()
+                    + " ms: start the other nodes, or correct --discover and --expect.");
+        }
+        if (discovery.found() == null && elapsedMs() >= nextNoticeMs) {
+            nextNoticeMs = elapsedMs() + NOTICE_EVERY_MS;
+            notice.accept(text + ".");
+        }
+        try {
+            TimeUnit.NANOSECONDS.sleep(ClusterDiscovery.ROUND_NS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NodeStartException("The start was interrupted.");
+        }
+    }
+
+    private long elapsedMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+    }
+
+    /** What the node waits for, for messages. Any thread. */
+    public String waitsFor() {
+        return server == null ? "an address of " + settings : discovery.waitsFor();
+    }
+
+    /** Frees the port. May be called again. */
+    @Override
+    public void close() {
+        transport.close();
+        if (server != null) {
+            server.close();
+        }
+    }
+
+    /** Members of a cluster connect to the nodes that their name server lists, which may be more than this one's does. */
+    private final class Greetings implements HandshakePolicy {
+        @Override
+        public Handshake own() {
+            return CLIENT.own();
+        }
+
+        @Override
+        public String rejectionReason(Handshake remote) {
+            return HandshakePolicy.otherProtocol(remote);
+        }
+
+        @Override
+        public void welcomed(Handshake remote) {
+            discovery.member(remote.getAddress());
+        }
+    }
+}

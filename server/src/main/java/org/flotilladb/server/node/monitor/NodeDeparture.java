@@ -1,0 +1,143 @@
+package org.flotilladb.server.node.monitor;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.HandOverState;
+import org.flotilladb.proto.StorePhase;
+import org.flotilladb.region.store.Store;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands over the votes and the leaders of a node before it stops, so that its groups keep their majorities and clients do not wait for
+ * elections. See docs/internals/membership.md. Safe for use by many threads.
+ */
+public final class NodeDeparture {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeDeparture.class);
+
+    /** For leaders, and for a response. After this time the node stops, and the other nodes elect leaders. */
+    private static final long STEP_MS = 1500;
+
+    /** A node with a permanent directory only exchanges roles, and returns with its votes if this fails. */
+    private static final Limits PERMANENT = new Limits(10_000, 3000);
+
+    /** An ephemeral node may have to copy its Regions, or to wait until a killed node is replaced. */
+    private static final Limits EPHEMERAL = new Limits(300_000, 15_000);
+
+    private static final long POLL_INTERVAL_MS = 10;
+
+    /** @param silentMs without a response of the Placement Driver */
+    private record Limits(long totalMs, long silentMs) {}
+
+    private final Store store;
+    private final MissingNodes others;
+    private final boolean ephemeral;
+    private volatile boolean begun;
+    private boolean over;
+
+    public NodeDeparture(Store store, MissingNodes others, boolean ephemeral) {
+        this.store = store;
+        this.others = others;
+        this.ephemeral = ephemeral;
+    }
+
+    public boolean hasBegun() {
+        return begun;
+    }
+
+    /** Returns when the node has nothing that another node could take over, or when the time for this is over. It continues to serve. */
+    public synchronized void handOver() {
+        if (over) {
+            return;
+        }
+        boolean isFirst = !begun;
+        begun = true;
+        boolean interrupted = Thread.interrupted();
+        try {
+            boolean hasCompany = anyAnswers();
+            if (isFirst && store.storeId() != 0) {
+                warnOfLoss(hasCompany ? moveVotes() : HandOverState.HAND_OVER_NO_SUCCESSOR);
+            }
+            if (hasCompany) {
+                await(STEP_MS, () -> leadersLeft() == 0);
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Hands over, and has an ephemeral Store removed from the cluster. The node must stop afterwards. */
+    public synchronized void leave() {
+        handOver();
+        over = true;
+        if (ephemeral && store.handOverState() == HandOverState.HAND_OVER_DONE) {
+            store.enter(StorePhase.PHASE_STOPPING);
+            await(2 * STEP_MS, store::hasLeft);
+        }
+    }
+
+    /** True also if a node is only slow: an address that is no longer in use may swallow the request. */
+    private boolean anyAnswers() {
+        return others.find()
+                .thenApply(MissingNodes.Found::anyAnswers)
+                .completeOnTimeout(true, STEP_MS / 5, TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private HandOverState moveVotes() {
+        if (!ephemeral && store.clusterVersion() < ClusterVersion.HAND_OVER) {
+            return HandOverState.HAND_OVER_NONE;
+        }
+        Limits limits = ephemeral ? EPHEMERAL : PERMANENT;
+        store.enter(StorePhase.PHASE_ENDING);
+        if (await(ephemeral ? limits.silentMs : STEP_MS, () -> store.handOverState() != HandOverState.HAND_OVER_NONE)) {
+            await(
+                    limits.totalMs,
+                    () -> store.handOverState() != HandOverState.HAND_OVER_RUNNING
+                            || store.placementSilentMs() >= limits.silentMs);
+        }
+        return store.handOverState();
+    }
+
+    private void warnOfLoss(HandOverState state) {
+        if (!ephemeral || state == HandOverState.HAND_OVER_DONE || store.hasLeft()) {
+            return;
+        }
+        if (state == HandOverState.HAND_OVER_NO_SUCCESSOR) {
+            LOG.error(
+                    "THE DATA END WITH THIS NODE: it is the last one of its cluster that runs, and its directory is ephemeral. Only this directory or a backup can bring them back");
+        } else {
+            LOG.error(
+                    "This node ends with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority",
+                    store.clusterVersion() < ClusterVersion.HAND_OVER
+                            ? "other nodes run an older release"
+                            : "the other nodes have not taken them over in time");
+        }
+    }
+
+    private int leadersLeft() {
+        CompletableFuture<Integer> left = new CompletableFuture<>();
+        store.handOver(left::complete);
+        return left.completeOnTimeout(0, STEP_MS, TimeUnit.MILLISECONDS).join();
+    }
+
+    /** Returns whether the condition holds. An interrupt, a failure and the removal of the Store end the wait. */
+    private boolean await(long limitMs, BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMs);
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - deadlineNs >= 0
+                    || Thread.currentThread().isInterrupted()
+                    || store.failure() != null
+                    || store.hasLeft()) {
+                return false;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS));
+        }
+        return true;
+    }
+}
