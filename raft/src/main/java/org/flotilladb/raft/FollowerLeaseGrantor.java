@@ -34,6 +34,9 @@ final class FollowerLeaseGrantor {
     /** The remaining election timeouts without grants. Until then existing leases are revoked. */
     private int timeoutsWithoutGrants;
 
+    /** Whether an early heartbeat of this round has already tried to renew the leader's own lease. */
+    private boolean isRenewing;
+
     private static final class Holder {
         final long incarnation;
         long number;
@@ -103,10 +106,38 @@ final class FollowerLeaseGrantor {
 
     /** Starts a heartbeat round: records the index that a majority holds. */
     void startRound() {
+        isRenewing = false;
         previousMajorityIndex = majorityIndex;
         majorityIndex = node.tracker
                 .quorumVoters()
                 .reachedByMajority(voter -> node.tracker.peer(voter).match());
+    }
+
+    /**
+     * Whether the leader sends heartbeats before they are due, because a replica waits for its first lease. They carry the
+     * grant, or they renew the leader's own lease, once in each round.
+     */
+    boolean startsEarlyHeartbeat() {
+        if (timeoutsWithoutGrants > 0 || !isFirstLeaseRequested()) {
+            return false;
+        }
+        if (node.nowNs < node.leaderLease.leaseUntilNs()) {
+            return true;
+        }
+        boolean wasRenewing = isRenewing;
+        isRenewing = true;
+        return !wasRenewing;
+    }
+
+    private boolean isFirstLeaseRequested() {
+        for (long id : requests.keySet()) {
+            Holder holder = holders.get(id);
+            ReplicationProgress peer = node.tracker.peer(id);
+            if ((holder == null || node.nowNs >= holder.untilNs) && peer != null && canGrant(peer)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The lease message for the next heartbeat to a replica, or null. */

@@ -88,11 +88,18 @@ final class FollowerState {
                                         acknowledgment != null ? acknowledgment : node.followerLease.nextRequest())));
     }
 
+    void requestLease() {
+        sendToLeader(node.followerLease.nextRequest());
+    }
+
     /** Ends the replica lease and notifies the leader immediately. */
     void releaseLease() {
-        ReplicaLease release = node.followerLease.release();
-        if (release != null && node.leader != 0 && node.role == Role.FOLLOWER) {
-            node.send(Message.to(node.leader, MessageType.HEARTBEAT_RESP).replicaLease(release));
+        sendToLeader(node.followerLease.release());
+    }
+
+    private void sendToLeader(ReplicaLease message) {
+        if (message != null && node.leader != 0 && node.role == Role.FOLLOWER) {
+            node.send(Message.to(node.leader, MessageType.HEARTBEAT_RESP).replicaLease(message));
         }
     }
 

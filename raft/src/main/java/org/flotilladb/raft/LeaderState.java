@@ -112,8 +112,12 @@ final class LeaderState {
     }
 
     void broadcastHeartbeat() {
-        byte[] context = node.readIndexQueue.roundContext();
         node.leaseGrantor.startRound();
+        sendHeartbeatToAll();
+    }
+
+    private void sendHeartbeatToAll() {
+        byte[] context = node.readIndexQueue.roundContext();
         for (ReplicationProgress each : node.tracker.peers()) {
             if (each.id() != node.id) {
                 long commit = Math.min(each.match(), node.log.committed());
@@ -460,6 +464,9 @@ final class LeaderState {
         }
         node.readIndexQueue.handleHeartbeatResponse(peer, m);
         node.leaseGrantor.handle(peer.id(), m.replicaLease());
+        if (node.leaseGrantor.startsEarlyHeartbeat()) {
+            sendHeartbeatToAll();
+        }
     }
 
     /** Retries the commit, transfer and membership change that may have waited for a replica lease to end. */

@@ -157,6 +157,16 @@ public final class RawNode {
         node.followerLease.setWanted(wanted);
     }
 
+    /**
+     * Like {@code wantReplicaLease(true)}, but wakes the group and sends the first request now. The lease then arrives
+     * after one round trip, or after two if the leader must renew its own.
+     */
+    public void requestReplicaLease(long now) {
+        wake(now);
+        node.followerLease.setWanted(true);
+        node.followerState.requestLease();
+    }
+
     /** Releases the replica lease, so that writes do not wait for a replica that shuts down. */
     public void releaseReplicaLease(long now) {
         node.nowNs = now;

@@ -24,6 +24,51 @@ class ReplicaLeaseTest {
     }
 
     @Test
+    void firstLeaseArrivesWithoutATick() {
+        RaftTestGroup group = withHolder();
+        group.node(2).requestReplicaLease(group.nowNs);
+        group.settle();
+        assertTrue(holds(group, 2));
+    }
+
+    @Test
+    void hibernatedGroupGrantsALeaseWithoutATick() {
+        RaftTestGroup group = RaftTestGroup.joinable(
+                ConfState.ofVoters(1L, 2L, 3L, 4L, 5L),
+                5,
+                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
+                        .promiseAtStart(false)
+                        .hibernateAfterTicks(3));
+        group.elect(1);
+        group.ticks(40);
+        assertTrue(group.node(1).leaseUntilNs() < group.nowNs, "the lease of the leader has expired");
+        group.node(3).requestReplicaLease(group.nowNs);
+        group.settle();
+        assertTrue(holds(group, 3));
+    }
+
+    @Test
+    void leaderWithoutMajoritySendsOneEarlyHeartbeatInEachRound() {
+        RaftTestGroup group = RaftTestGroup.joinable(
+                ConfState.of(List.of(1L, 2L), List.of(3L)),
+                3,
+                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
+                        .promiseAtStart(false)
+                        .hibernateAfterTicks(3));
+        group.elect(1);
+        group.ticks(40);
+        int[] heartbeats = new int[1];
+        group.filter(message -> {
+            heartbeats[0] += message.type() == MessageType.HEARTBEAT && message.to() == 3 ? 1 : 0;
+            return message.to() != 2;
+        });
+        group.node(3).requestReplicaLease(group.nowNs);
+        group.settle();
+        assertEquals(1, heartbeats[0]);
+        assertFalse(holds(group, 3));
+    }
+
+    @Test
     void leaseExpiresWhenRequestsStop() {
         RaftTestGroup group = withHolder();
         group.node(3).wantReplicaLease(false);

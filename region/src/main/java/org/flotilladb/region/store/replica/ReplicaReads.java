@@ -218,7 +218,7 @@ public final class ReplicaReads {
             leaseRequested = true;
             maxIdleTicks =
                     soonUntilNs != null && store.clock().nanoTime() - soonUntilNs < 0 ? LONG_IDLE_TICKS : IDLE_TICKS;
-            peer.group().node().wantReplicaLease(true);
+            peer.group().node().requestReplicaLease(store.leases().nowNs());
         }
         peer.wake();
     }
