@@ -38,9 +38,10 @@ public final class ConflictBackoff {
 
     /** Matches the errors of these kinds, also as the cause of another. */
     public static Predicate<Exception> after(KeySpaceException.Kind... kinds) {
-        return e -> e instanceof KeySpaceException direct
-                ? List.of(kinds).contains(direct.kind())
-                : e.getCause() instanceof Exception cause && after(kinds).test(cause);
+        return e -> {
+            KeySpaceException cause = Causes.find(e, KeySpaceException.class);
+            return cause != null && List.of(kinds).contains(cause.kind());
+        };
     }
 
     /** Blocks the calling thread after the attempt with this number, from 1. */

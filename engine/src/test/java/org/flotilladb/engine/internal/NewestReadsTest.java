@@ -46,6 +46,8 @@ class NewestReadsTest {
     /** The number of reads of the newest versions that will fail. */
     private int refusals;
 
+    private RemoteReadReason refusal = RemoteReadReason.ROW_LOCKED;
+
     private SqlSession session;
     private SqlSession elsewhere;
 
@@ -108,7 +110,7 @@ class NewestReadsTest {
                 case "get", "getAll", "scan" -> {
                     if (newest[0] && refusals > 0) {
                         refusals--;
-                        throw new KeySpaceException(RemoteReadReason.ROW_LOCKED);
+                        throw new KeySpaceException(refusal);
                     }
                 }
                 default -> {
@@ -151,6 +153,15 @@ class NewestReadsTest {
         check(session, "SELECT SUM(V) FROM T", "30");
         assertEquals("newest", asked.get(0));
         assertTrue(asked.contains("timestamp"), asked::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, false", "6, true"})
+    void queryWhoseRowsHaveChangedStartsAgainLocallyAFewTimes(int changes, boolean takesTimestamp) throws SQLException {
+        refusal = RemoteReadReason.ROW_CHANGED;
+        refusals = changes;
+        check(session, "SELECT V FROM T WHERE ID = 2", "20");
+        assertEquals(takesTimestamp, asked.contains("timestamp"), asked::toString);
     }
 
     @Test

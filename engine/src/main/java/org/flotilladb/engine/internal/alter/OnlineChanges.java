@@ -20,6 +20,7 @@ import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.ErrorCode;
@@ -218,7 +219,7 @@ public final class OnlineChanges {
         JobRecord record;
         try {
             if (SqlErrorConverter.kind(failure) == KeySpaceException.Kind.CLOSED) {
-                throw SqlErrorConverter.find(failure, KeySpaceException.class);
+                throw Causes.find(failure, KeySpaceException.class);
             }
             record = awaitEnd(id, session, () -> false);
             database.keySpace().raiseCatalogEpoch();

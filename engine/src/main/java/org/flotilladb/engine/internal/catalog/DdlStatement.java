@@ -5,6 +5,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.DdlKind;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -100,7 +101,7 @@ public final class DdlStatement {
 
     /** Returns whether a failed attempt is followed by one in another place. */
     public boolean continuesAfter(SQLException e) {
-        ReroutedException rerouted = SqlErrorConverter.find(e, ReroutedException.class);
+        ReroutedException rerouted = Causes.find(e, ReroutedException.class);
         if (rerouted != null) {
             changes = true;
             needsPrivateMirror |= rerouted.needsPrivateMirror;

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Command;
@@ -45,7 +46,7 @@ public final class RunningCommand {
     private long dataId;
 
     private boolean hasRead;
-    private final List<Table> written = new ArrayList<>(0);
+    private List<Table> written = List.of();
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
@@ -201,6 +202,7 @@ public final class RunningCommand {
     public void writes(Table table) {
         for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
             if (!each.written.contains(table)) {
+                each.written = new ArrayList<>(each.written);
                 each.written.add(table);
             }
         }
@@ -273,7 +275,7 @@ public final class RunningCommand {
     }
 
     void failed(SQLException e) {
-        KeySpaceException cause = SqlErrorConverter.find(e, KeySpaceException.class);
+        KeySpaceException cause = Causes.find(e, KeySpaceException.class);
         if (cause != null && cause.kind() == KeySpaceException.Kind.READ_AGAIN) {
             bottom().refusal = cause;
         }

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import org.flotilladb.engine.internal.DatabaseOpener;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
@@ -34,11 +35,11 @@ public final class SqlErrorConverter {
 
     /** Restores the SQLState of an error that H2 has wrapped in a general error. */
     public static SQLException surfaced(SQLException e) {
-        MVStoreException store = find(e, MVStoreException.class);
+        MVStoreException store = Causes.find(e, MVStoreException.class);
         if (store != null && store.getErrorCode() == DataUtils.ERROR_TOO_MANY_OPEN_TRANSACTIONS) {
             return tooManyTransactions(e);
         }
-        KeySpaceException below = find(e, KeySpaceException.class);
+        KeySpaceException below = Causes.find(e, KeySpaceException.class);
         return below != null && ErrorCode.GENERAL_ERROR_1 == e.getErrorCode()
                 ? convert(below).getSQLException()
                 : e;
@@ -153,19 +154,7 @@ public final class SqlErrorConverter {
 
     /** The kind of the error of the key space that caused this error, or null. */
     public static KeySpaceException.Kind kind(SQLException e) {
-        KeySpaceException cause = find(e, KeySpaceException.class);
+        KeySpaceException cause = Causes.find(e, KeySpaceException.class);
         return cause == null ? null : cause.kind();
-    }
-
-    /** The first cause of this type, or null. */
-    public static <T extends Throwable> T find(Throwable failure, Class<T> type) {
-        Throwable at = failure;
-        for (int depth = 0; at != null && depth < 20; depth++) {
-            if (type.isInstance(at)) {
-                return type.cast(at);
-            }
-            at = at.getCause();
-        }
-        return null;
     }
 }

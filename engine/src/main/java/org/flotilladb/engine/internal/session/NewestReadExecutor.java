@@ -4,11 +4,11 @@ import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
 import org.flotilladb.engine.internal.h2.RunningCommand;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
@@ -24,6 +24,9 @@ import org.h2.message.DbException;
 final class NewestReadExecutor {
     /** The maximum number of executions at a timestamp before the next attempt to read the newest versions. */
     private static final int MAX_PAUSE = 100;
+    /** A query finds its rows changed after it has waited for a commit. Just then the next attempt is likely to meet none. */
+    private static final int MAX_RESTARTS = 4;
+
     /** A query cannot run again after the application has seen rows. So a lazy result is collected first, unless it has more rows. */
     private static final int MAX_LAZY_ROWS = 4096;
 
@@ -85,6 +88,9 @@ final class NewestReadExecutor {
             }
             outcome = attempt(history.readMode, work);
         }
+        for (int i = 0; i < MAX_RESTARTS && outcome.refusal == RemoteReadReason.ROW_CHANGED; i++) {
+            outcome = attempt(history.readMode, work);
+        }
         if (outcome.refusal == null) {
             history.pauseAfter = 0;
         } else if (pauses(outcome.refusal, state)) {
@@ -135,9 +141,9 @@ final class NewestReadExecutor {
             if (isCancelled || connection.mirror().closedByH2()) {
                 throw e;
             }
-            return Outcome.refused(reasonOf(SqlErrorConverter.find(e, KeySpaceException.class), call));
+            return Outcome.refused(reasonOf(Causes.find(e, KeySpaceException.class), call));
         } catch (KeySpaceException | DbException e) {
-            return Outcome.refused(reasonOf(SqlErrorConverter.find(e, KeySpaceException.class), call));
+            return Outcome.refused(reasonOf(Causes.find(e, KeySpaceException.class), call));
         } finally {
             call.end();
             state.endNewest();

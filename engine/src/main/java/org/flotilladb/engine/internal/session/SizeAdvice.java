@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Extends the error of a transaction that is too large with advice that fits its statement. Stateless. */
@@ -14,7 +15,7 @@ final class SizeAdvice {
 
     /** Returns an error with a better message, or the error itself. */
     static SQLException with(SQLException e, StatementDescription statement) {
-        KeySpaceException cause = SqlErrorConverter.find(e, KeySpaceException.class);
+        KeySpaceException cause = Causes.find(e, KeySpaceException.class);
         if (cause == null || cause.kind() != KeySpaceException.Kind.TOO_LARGE) {
             return e;
         }

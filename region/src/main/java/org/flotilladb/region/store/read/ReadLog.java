@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * statement that reads more than the log holds stays at its moment. Not thread-safe.
  */
 final class ReadLog {
-    private static final int MAX_ROWS = 1024;
-    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_ROWS = 16_384;
+    private static final int MAX_BYTES = 4 << 20;
 
     private interface Result {
         /** False also if the moment refuses the read. */
@@ -55,7 +55,7 @@ final class ReadLog {
         }
     }
 
-    private final List<Result> results = new ArrayList<>(4);
+    private final List<Result> results = new ArrayList<>(16);
     private long rowCount;
     private long sizeBytes;
 
