@@ -1,6 +1,8 @@
 package org.flotilladb.driver.keyspace;
 
 import com.google.protobuf.ByteString;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.proto.SequenceRange;
 import org.flotilladb.proto.SequenceValuesRequest;
@@ -17,19 +19,33 @@ final class PlacementSequences implements SequenceAllocator {
 
     @Override
     public Answer take(byte[] key, Values supply, long token, int count, Long atLeast) {
-        SequenceValuesRequest.Take.Builder take = SequenceValuesRequest.Take.newBuilder()
+        SequenceValuesRequest.Take.Builder take = request(supply, count).setToken(token);
+        if (atLeast != null) {
+            take.setAtLeast(atLeast);
+        }
+        return answer(call(key, SequenceValuesRequest.newBuilder().setTake(take)));
+    }
+
+    @Override
+    public Supplier<Answer> takeEarly(byte[] key, Values definition, int count) {
+        CompletableFuture<SequenceValuesResponse> response = send(
+                key,
+                SequenceValuesRequest.newBuilder()
+                        .setTake(request(definition, count).setKeepsRange(true)));
+        return () -> answer(BlockingCalls.await(response));
+    }
+
+    private static SequenceValuesRequest.Take.Builder request(Values supply, int count) {
+        return SequenceValuesRequest.Take.newBuilder()
                 .setSupply(SequenceRange.newBuilder()
                         .setGeneration(supply.generation())
                         .setIncrement(supply.increment())
                         .setFirst(supply.first())
                         .setEnd(supply.end()))
-                .setToken(token)
                 .setCount(count);
-        if (atLeast != null) {
-            take.setAtLeast(atLeast);
-        }
-        SequenceValuesResponse response =
-                call(key, SequenceValuesRequest.newBuilder().setTake(take));
+    }
+
+    private static Answer answer(SequenceValuesResponse response) {
         return response == null
                 ? null
                 : new Answer(values(response), response.hasValues() ? response.getTicket() : response.getToken());
@@ -55,8 +71,11 @@ final class PlacementSequences implements SequenceAllocator {
     }
 
     private SequenceValuesResponse call(byte[] key, SequenceValuesRequest.Builder request) {
-        return BlockingCalls.await(placement.sequenceValues(
-                request.setKey(ByteString.copyFrom(key)).build()));
+        return BlockingCalls.await(send(key, request));
+    }
+
+    private CompletableFuture<SequenceValuesResponse> send(byte[] key, SequenceValuesRequest.Builder request) {
+        return placement.sequenceValues(request.setKey(ByteString.copyFrom(key)).build());
     }
 
     private static Values values(SequenceValuesResponse response) {

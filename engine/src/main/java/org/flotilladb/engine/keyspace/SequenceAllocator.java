@@ -1,5 +1,7 @@
 package org.flotilladb.engine.keyspace;
 
+import java.util.function.Supplier;
+
 /**
  * Hands out values of sequences to all processes in one order, from memory. It receives them from processes that have reserved them in the
  * key space, and may forget them at any time. A sequence is named by the key of its record. Safe for many threads.
@@ -23,6 +25,12 @@ public interface SequenceAllocator {
      * @return null while the cluster runs a release without an allocator
      */
     Answer take(byte[] key, Values supply, long token, int count, Long atLeast);
+
+    /**
+     * Starts to take values, for a caller that may know an outdated definition. The result waits for the answer, which has no values if the
+     * allocator has too few or knows another definition.
+     */
+    Supplier<Answer> takeEarly(byte[] key, Values definition, int count);
 
     /**
      * Checks that no caller has taken values after those of a ticket.

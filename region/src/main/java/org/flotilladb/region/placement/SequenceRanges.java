@@ -94,6 +94,9 @@ final class SequenceRanges {
             return known;
         }
         Range added = new Range(definition, timestamp);
+        if (request.getTake().getKeepsRange()) {
+            return added;
+        }
         ranges.put(request.getKey(), added);
         if (ranges.size() > MAX_SEQUENCES) {
             ranges.remove(ranges.keySet().iterator().next());

@@ -190,6 +190,22 @@ public class OrderedSequencesTest {
         }
     }
 
+    @Test
+    void repeatedStatementWithOutdatedCatalogLeavesNoGap() throws SQLException {
+        try (Connection first = connect(0, "");
+                Connection second = connect(1, "")) {
+            String next = "SELECT NEXT VALUE FOR s";
+            List<String> values = new ArrayList<>();
+            run(first, "CREATE SEQUENCE s");
+            for (String change : List.of("CREATE TABLE other (n INT)", "ALTER SEQUENCE s INCREMENT BY 10")) {
+                values.addAll(List.of(run(second, next), run(second, next)));
+                run(first, change);
+                values.addAll(List.of(run(first, next), run(second, next)));
+            }
+            assertEquals(List.of("1", "2", "3", "4", "5", "6", "7", "17"), values);
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
         "CACHE 100, '', 1 101 2",

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
@@ -44,7 +45,8 @@ public final class OrderedValues {
     /** The generations of the sequences of which too few values are left to risk a gap. */
     private final Set<Long> nearTheirEnd = ConcurrentHashMap.newKeySet();
 
-    private volatile long nextAttemptNs = System.nanoTime();
+    /** Null until the cluster is found to have no allocator. Then rows need not read the clock. */
+    private volatile Long nextAttemptNs;
 
     public OrderedValues(AutonomousTransactions transactions, long databaseId) {
         this.transactions = transactions;
@@ -53,7 +55,8 @@ public final class OrderedValues {
     }
 
     boolean isAvailable() {
-        return allocator != null && System.nanoTime() - nextAttemptNs >= 0;
+        Long fromNs = nextAttemptNs;
+        return allocator != null && (fromNs == null || System.nanoTime() - fromNs >= 0);
     }
 
     boolean isNearItsEnd(long generation) {
@@ -97,16 +100,30 @@ public final class OrderedValues {
                 return null;
             }
             if (answer.values() != null) {
-                SequenceBlock block = new SequenceBlock(
-                        sequence, answer.values().first(), answer.values().generation());
-                block.end = answer.values().end();
-                block.ticket = answer.ticket();
-                return block;
+                return block(sequence, answer);
             }
         }
         throw new KeySpaceException(
                 KeySpaceException.Kind.CONFLICT,
                 "other processes keep changing the sequence " + sequence.getName() + ": run the transaction again.");
+    }
+
+    /** Starts to take values. The result waits for them, and is null if {@link #take} is needed. */
+    Supplier<SequenceBlock> takeEarly(Sequence sequence, long generation, int count) {
+        Supplier<Answer> response = allocator.takeEarly(
+                key(sequence.getId()), new Values(generation, sequence.getIncrement(), 0, 0), count);
+        return () -> {
+            Answer answer = response.get();
+            return answer == null || answer.values() == null ? null : block(sequence, answer);
+        };
+    }
+
+    private static SequenceBlock block(Sequence sequence, Answer answer) {
+        SequenceBlock block = new SequenceBlock(
+                sequence, answer.values().first(), answer.values().generation());
+        block.end = answer.values().end();
+        block.ticket = answer.ticket();
+        return block;
     }
 
     /** Returns null near the end of the sequence. */

@@ -63,6 +63,10 @@ public final class SequenceBlocks {
         return records;
     }
 
+    StatementValues statementValues() {
+        return statementValues;
+    }
+
     SequenceSizes sizes() {
         return sizes;
     }
@@ -112,7 +116,6 @@ public final class SequenceBlocks {
 
     /** Called after each statement of a user. */
     public void statementEnds(TakenSequenceValues statement) {
-        statement.setBatchItems(1);
         if (!statement.received().isEmpty()) {
             statement.received().forEach(statementValues::giveBack);
         }
@@ -366,8 +369,7 @@ public final class SequenceBlocks {
             block.overflows = next.overflows;
             return;
         }
-        blocks.put(sequence.getId(), next);
-        next.moveTo();
+        begin(next);
     }
 
     /** Called when H2 has used up its cached values, or an explicit value has moved the sequence forward. */
@@ -607,9 +609,7 @@ public final class SequenceBlocks {
         int id = sequence.getId();
         if (!turns.isExclusive(id)) {
             // Other threads are taking values, and need a block.
-            SequenceBlock next = next(session, sequence, null);
-            blocks.put(id, next);
-            next.moveTo();
+            begin(next(session, sequence, null));
             return;
         }
         SequenceBlock block = blocks.remove(id);

@@ -85,7 +85,9 @@ final class SequenceSizes {
 
     /** Returns whether shared blocks would use up too large a part of the sequence. Depends only on the definition. */
     static boolean isSmall(Sequence sequence) {
-        return areFew(new SequenceBlock(sequence, SequenceBlock.first(sequence), 0).remaining());
+        long steps =
+                Long.divideUnsigned(sequence.getMaxValue() - sequence.getMinValue(), Math.abs(sequence.getIncrement()));
+        return Long.compareUnsigned(steps, MIN_BLOCKS * SequenceDemand.MAX_VALUES - 1) < 0;
     }
 
     static boolean areFew(BigInteger values) {

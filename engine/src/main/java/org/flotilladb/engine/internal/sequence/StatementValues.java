@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.sequence;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
@@ -58,13 +59,29 @@ final class StatementValues {
                 statement.received().remove(sequence);
                 return null;
             }
-            values.count = (int) Math.min(wanted, SequenceDemand.MAX_VALUES);
-            values.first = values.ticket != 0 && values.end == block.start ? values.first : block.start;
-            values.next = block.start;
-            values.end = block.end;
-            values.generation = block.generation;
-            values.ticket = block.ticket;
+            add(values, block, (int) Math.min(wanted, SequenceDemand.MAX_VALUES));
         }
+        return values;
+    }
+
+    /** See {@link OrderedValues#takeEarly}. */
+    Supplier<Received> requestEarly(Sequence sequence, int count) {
+        Long generation = generations.get(sequence.getId());
+        Supplier<SequenceBlock> response =
+                generation == null ? () -> null : ordered.takeEarly(sequence, generation, count);
+        return () -> {
+            SequenceBlock block = response.get();
+            return block == null ? null : add(new Received(), block, count);
+        };
+    }
+
+    private static Received add(Received values, SequenceBlock block, int count) {
+        values.count = count;
+        values.first = values.ticket != 0 && values.end == block.start ? values.first : block.start;
+        values.next = block.start;
+        values.end = block.end;
+        values.generation = block.generation;
+        values.ticket = block.ticket;
         return values;
     }
 

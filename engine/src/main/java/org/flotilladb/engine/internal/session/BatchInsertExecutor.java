@@ -29,16 +29,15 @@ final class BatchInsertExecutor {
         SqlWork<T> checked = h2 -> {
             begun = true;
             commits = session.state().commits();
-            session.state().given().setBatchItems(count);
             T result = items.run(h2);
             session.state().checks().runPostponedOfBatch(session.h2Session());
             return result;
         };
-        runner.setBatch(session.getAutoCommit() ? Batch.AS_TRANSACTION : Batch.IN_TRANSACTION);
+        runner.setBatch(session.getAutoCommit() ? Batch.AS_TRANSACTION : Batch.IN_TRANSACTION, count);
         try {
             return session.getAutoCommit() ? asTransaction(sql, checked) : withinTransaction(sql, checked);
         } finally {
-            runner.setBatch(Batch.NONE);
+            runner.setBatch(Batch.NONE, 1);
         }
     }
 

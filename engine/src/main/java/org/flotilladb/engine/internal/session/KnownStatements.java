@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.session;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.h2.engine.SessionLocal;
@@ -13,10 +14,13 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null);
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null);
 
-    /** @param reads how earlier executions have read; null unless the statement is a query */
-    record Known(StatementDescription description, NewestReadExecutor.ReadHistory reads) {}
+    /**
+     * @param reads how earlier executions have read; null unless the statement is a query
+     * @param values null for an operation without a text
+     */
+    record Known(StatementDescription description, NewestReadExecutor.ReadHistory reads, EarlyValues values) {}
 
     private final JdbcConnection h2;
     private final SessionLocal session;
@@ -60,7 +64,7 @@ final class KnownStatements {
         }
         StatementDescription description = StatementAnalyzer.describe(h2, sql);
         boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
-        Known known = new Known(description, isQuery ? new NewestReadExecutor.ReadHistory() : null);
+        Known known = new Known(description, isQuery ? new NewestReadExecutor.ReadHistory() : null, new EarlyValues());
         // The analyzer may have extended the search path and restored it.
         sessionId = session.getModificationId();
         lastSql = sql;

@@ -8,6 +8,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
@@ -126,6 +127,7 @@ final class StatementLoop<T> {
             }
             Attempt attempt = new Attempt(h2().getAutoCommit(), state());
             attempt.pass = enterGate();
+            EarlyValues early = null;
             try {
                 Known known = described();
                 if (onlyPrepares && runner.newest().isMirrorNewest()) {
@@ -140,10 +142,17 @@ final class StatementLoop<T> {
                     }
                     database.keySpace().countRemoteQuery(refusal);
                 }
+                early = onlyPrepares ? null : known.values();
+                if (early != null) {
+                    early.request(mirror().sequences(), runner.batchItems());
+                }
                 enterNewestMirror(attempt);
-                described();
+                known = described();
+                if (early != null && known.values() != early) {
+                    early.giveBack();
+                }
                 if (!needsRoute()) {
-                    return runAtTimestamp(attempt, refusal);
+                    return runAtTimestamp(known, attempt, refusal);
                 }
             } catch (SQLException e) {
                 prepareNextAttempt(e, attempt);
@@ -162,6 +171,9 @@ final class StatementLoop<T> {
                     database.publish(mirror());
                 }
                 attempt.pass.leave();
+                if (early != null) {
+                    early.giveBack();
+                }
             }
         }
     }
@@ -171,7 +183,7 @@ final class StatementLoop<T> {
         return route == null && description.ddl() != null && !onlyPrepares;
     }
 
-    private T runAtTimestamp(Attempt attempt, RemoteReadReason refusal) throws SQLException {
+    private T runAtTimestamp(Known known, Attempt attempt, RemoteReadReason refusal) throws SQLException {
         attempt.begins(state());
         if (onlyPrepares) {
             return runner.prepare(description, work);
@@ -182,7 +194,7 @@ final class StatementLoop<T> {
         if (description.has(Trait.EXPLAINS_EXECUTION)) {
             ReadExplanations.begin(refusal);
         }
-        T result = runner.run(sql, description, work, attempt.single && failures == 0);
+        T result = runner.run(sql, known, work, attempt.single && failures == 0);
         attempt.state.statementEnds(h2(), true);
         connection.namedStatements().ran(sql, description);
         if (attempt.pass.defines() && mirror().closedByH2()) {

@@ -19,6 +19,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.statement.StatementText;
 import org.flotilladb.engine.internal.table.InsertChecks;
 import org.flotilladb.engine.internal.table.KeyLocks;
+import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.h2.engine.Constants;
 import org.h2.engine.SessionLocal;
 
@@ -42,6 +43,7 @@ final class StatementRunner {
     private final MirrorConnection connection;
     private final NewestReadExecutor newest;
     private Batch batch = Batch.NONE;
+    private int batchItems = 1;
 
     StatementRunner(MirrorConnection connection) {
         this.connection = connection;
@@ -52,8 +54,13 @@ final class StatementRunner {
         return newest;
     }
 
-    void setBatch(Batch next) {
+    void setBatch(Batch next, int items) {
         batch = next;
+        batchItems = items;
+    }
+
+    int batchItems() {
+        return batchItems;
     }
 
     /** Runs work that lets H2 parse the statement. */
@@ -75,7 +82,8 @@ final class StatementRunner {
      * @param commits whether the transaction ends with the statement. If the commit then finds an existing key, the statement runs again
      *     with immediate checks, and fails with the correct error
      */
-    <T> T run(String sql, StatementDescription statement, SqlWork<T> work, boolean commits) throws SQLException {
+    <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
+        StatementDescription statement = known.description();
         RunningCommand.forgetResults(statement.tables());
         if (batch != Batch.NONE) {
             connection.state().checks().allow(InsertChecks.Scope.BATCH, batch == Batch.AS_TRANSACTION);
@@ -83,7 +91,7 @@ final class StatementRunner {
             connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits);
         }
         if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
-            return withSequences(sql, statement, work);
+            return withSequences(sql, known, work);
         }
         GlobalTemporaryTables temporaries = connection.mirror().temporaries();
         boolean reads = statement.kind() == Kind.QUERY && !statement.has(Trait.WRITES_IN_QUERY);
@@ -94,7 +102,7 @@ final class StatementRunner {
             temporaries.release();
         }
         try {
-            return withSequences(sql, statement, work);
+            return withSequences(sql, known, work);
         } finally {
             if (!reads) {
                 temporaries.release();
@@ -103,7 +111,13 @@ final class StatementRunner {
         }
     }
 
-    private <T> T withSequences(String sql, StatementDescription statement, SqlWork<T> work) throws SQLException {
+    private <T> T withSequences(String sql, Known known, SqlWork<T> work) throws SQLException {
+        StatementDescription statement = known.description();
+        TakenSequenceValues taken = connection.state().given();
+        taken.setBatchItems(batchItems);
+        if (known.values() != null) {
+            known.values().passTo(taken);
+        }
         CatalogMirror mirror = connection.mirror();
         if (statement.has(Trait.SHOWS_SEQUENCES)) {
             // The statement has its timestamp already. So the positions are after all values in the rows that it reads.
@@ -114,7 +128,10 @@ final class StatementRunner {
                 FunctionPath path = functionPath(statement)) {
             return withLocks(statement, work);
         } finally {
-            mirror.sequences().statementEnds(connection.state().given());
+            if (known.values() != null && !statement.has(Trait.SHOWS_SEQUENCES)) {
+                known.values().learnFrom(taken);
+            }
+            mirror.sequences().statementEnds(taken);
         }
     }
 
