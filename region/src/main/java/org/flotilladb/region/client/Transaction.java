@@ -532,6 +532,11 @@ public final class Transaction {
             }
             ended = true;
             statementNumber++;
+            if (startTs == 0 && buffer.isEmpty()) {
+                // Without a timestamp the transaction is not registered, and has sent no request for a lock.
+                buffer.giveBack();
+                return CompletableFuture.completedFuture(null);
+            }
         }
         if (buffer.isEmpty()) {
             unregister();

@@ -27,6 +27,11 @@ public interface KvStore extends KvReader, AutoCloseable {
     /** A consistent view of all earlier writes. The caller must close it soon. */
     KvSnapshot snapshot();
 
+    /** Whether a storage snapshot costs nothing, and a read from it no more than one from a cache. */
+    default boolean isInMemory() {
+        return false;
+    }
+
     /** A new, empty batch. */
     KvBatch batch();
 

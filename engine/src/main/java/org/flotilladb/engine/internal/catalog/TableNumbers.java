@@ -47,6 +47,9 @@ public final class TableNumbers {
     }
 
     public void transactionEnds(boolean committed) {
+        if (dropped.isEmpty() && made.isEmpty()) {
+            return;
+        }
         List<Long> gone = committed ? new ArrayList<>(dropped) : List.of();
         dropped.clear();
         gone.forEach(tables::forget);

@@ -47,13 +47,31 @@ public final class KeyBytes {
 
     /** Adds a signed number: 0x80 plus or minus the number of bytes, then the bytes. */
     public KeyBytes addSigned(long number) {
-        long magnitude = number < 0 ? ~number : number;
-        int count = (64 - Long.numberOfLeadingZeros(magnitude) + 7) / 8;
-        add(number < 0 ? 0x7f - count : 0x80 + count);
+        int count = signedBytes(number);
+        add(signedHead(number, count));
         for (int i = count - 1; i >= 0; i--) {
             add((int) (number >>> (8 * i)));
         }
         return this;
+    }
+
+    /** A prefix and a number as by {@link #addSigned}, without a buffer: each row that a query reads needs such a key. */
+    public static byte[] withSigned(byte[] prefix, long number) {
+        int count = signedBytes(number);
+        byte[] key = Arrays.copyOf(prefix, prefix.length + 1 + count);
+        key[prefix.length] = (byte) signedHead(number, count);
+        for (int i = 0; i < count; i++) {
+            key[key.length - 1 - i] = (byte) (number >>> (8 * i));
+        }
+        return key;
+    }
+
+    private static int signedBytes(long number) {
+        return (64 - Long.numberOfLeadingZeros(number < 0 ? ~number : number) + 7) / 8;
+    }
+
+    private static int signedHead(long number, int count) {
+        return number < 0 ? 0x7f - count : 0x80 + count;
     }
 
     /** The signed number that begins at {@code at}. */

@@ -451,9 +451,9 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
 
         private void fetch() {
             session.checkCanceled();
-            List<byte[]> keys = new ArrayList<>();
-            List<byte[]> received = new ArrayList<>();
-            List<byte[]> missing = new ArrayList<>();
+            List<byte[]> keys = new ArrayList<>(batchSize);
+            List<byte[]> received = new ArrayList<>(batchSize);
+            List<byte[]> missing = new ArrayList<>(batchSize);
             try {
                 while (keys.size() < batchSize) {
                     if (!entries.next()) {

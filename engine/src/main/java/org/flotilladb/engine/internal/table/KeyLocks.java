@@ -210,6 +210,9 @@ public final class KeyLocks {
     }
 
     void releaseTables(SessionLocal session) {
+        if (tables.isEmpty()) {
+            return;
+        }
         List<TableLock> released = new ArrayList<>(tables);
         tables.clear();
         released.forEach(table -> table.release(session));

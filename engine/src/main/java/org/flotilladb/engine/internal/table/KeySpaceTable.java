@@ -135,7 +135,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public byte[] rowKey(long number) {
-        return new KeyBytes(rowsPrefix).addSigned(number).toBytes();
+        return KeyBytes.withSigned(rowsPrefix, number);
     }
 
     public long rowNumber(byte[] rowKey) {

@@ -261,8 +261,10 @@ public final class WriteBuffer {
 
     /** Releases the reserved memory at the end of the transaction. */
     public void giveBack() {
-        memory.giveBack(takenBytes);
-        takenBytes = 0;
+        if (takenBytes != 0) {
+            memory.giveBack(takenBytes);
+            takenBytes = 0;
+        }
     }
 
     // ---- savepoints ------------------------------------------------------------------------------------------------

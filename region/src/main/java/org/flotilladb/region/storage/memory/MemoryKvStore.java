@@ -34,7 +34,7 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public Pair first(Family family, byte[] key, byte[] upper) {
-        return first(roots[family.ordinal()], key, upper);
+        return first(roots[family.ordinal()], key, upper, null);
     }
 
     @Override
@@ -45,6 +45,11 @@ public final class MemoryKvStore implements KvStore {
     @Override
     public KvSnapshot snapshot() {
         return new Snapshot(roots);
+    }
+
+    @Override
+    public boolean isInMemory() {
+        return true;
     }
 
     @Override
@@ -133,7 +138,8 @@ public final class MemoryKvStore implements KvStore {
     @Override
     public void close() {}
 
-    private static Pair first(Node root, byte[] key, byte[] upper) {
+    /** @param last receives the leaf of the result, unless it is null */
+    private static Pair first(Node root, byte[] key, byte[] upper, Snapshot last) {
         Node node = root;
         Node nextAbove = null;
         while (!node.leaf()) {
@@ -154,12 +160,21 @@ public final class MemoryKvStore implements KvStore {
             }
             at = 0;
         }
-        byte[] found = node.keys[at];
-        return upper != null && Arrays.compareUnsigned(found, upper) >= 0 ? null : new Pair(found, node.values[at]);
+        if (last != null) {
+            last.versionsLeaf = node;
+        }
+        return pairBelow(node, at, upper);
+    }
+
+    private static Pair pairBelow(Node leaf, int at, byte[] upper) {
+        byte[] found = leaf.keys[at];
+        return upper != null && Arrays.compareUnsigned(found, upper) >= 0 ? null : new Pair(found, leaf.values[at]);
     }
 
     private static final class Snapshot implements KvSnapshot {
         private final Node[] roots;
+        /** The leaf of the last version that was found. Rows that a query reads in turn were often inserted in turn. */
+        private Node versionsLeaf;
 
         Snapshot(Node[] roots) {
             this.roots = roots;
@@ -172,7 +187,11 @@ public final class MemoryKvStore implements KvStore {
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
-            return MemoryKvStore.first(roots[family.ordinal()], key, upper);
+            Node near = family == Family.WRITE ? versionsLeaf : null;
+            int at = near == null ? 0 : OrderedTree.lowerBound(near, key);
+            return at > 0 && at < near.size
+                    ? pairBelow(near, at, upper)
+                    : MemoryKvStore.first(roots[family.ordinal()], key, upper, family == Family.WRITE ? this : null);
         }
 
         @Override
@@ -223,8 +242,10 @@ public final class MemoryKvStore implements KvStore {
         private final byte[] upper;
         private int depth;
 
-        /** A leaf whose keys are all below the upper bound, or null. */
-        private Node openLeaf;
+        /** The leaf of the last step, and the number of its keys that are below the upper bound. */
+        private Node steppedLeaf;
+
+        private int keysInBounds;
 
         private int steps;
 
@@ -244,7 +265,7 @@ public final class MemoryKvStore implements KvStore {
          */
         private void touchAhead(Node leaf, int from) {
             int sum = 0;
-            for (int i = from; i < Math.min(leaf.size, from + TOUCHED_ENTRIES); i++) {
+            for (int i = from; i < Math.min(keysInBounds, from + TOUCHED_ENTRIES); i++) {
                 byte[] value = leaf.values[i];
                 sum += leaf.keys[i].length
                         + (value.length == 0 ? 0 : value[value.length / 2] + value[value.length - 1]);
@@ -303,13 +324,14 @@ public final class MemoryKvStore implements KvStore {
                 steps = FIRST_TOUCH_STEP - 1;
                 return nextLeaf() && inBounds();
             }
+            if (leaf != steppedLeaf) {
+                steppedLeaf = leaf;
+                keysInBounds = upper == null ? leaf.size : OrderedTree.lowerBound(leaf, upper);
+            }
             if (++steps % TOUCHED_ENTRIES == FIRST_TOUCH_STEP) {
                 touchAhead(leaf, index[depth]);
             }
-            if (leaf != openLeaf && (upper == null || Arrays.compareUnsigned(leaf.keys[leaf.size - 1], upper) < 0)) {
-                openLeaf = leaf;
-            }
-            return leaf == openLeaf || inBounds();
+            return index[depth] < keysInBounds;
         }
 
         @Override

@@ -81,7 +81,15 @@ final class OrderedTree {
         }
 
         private int comparePrefix(byte[] key, int at) {
-            return Arrays.compareUnsigned(key, 0, Math.min(key.length, prefixLength), keys[at], 0, prefixLength);
+            // Prefixes are short, and Arrays.compareUnsigned needs longer to begin than this loop to end.
+            byte[] other = keys[at];
+            int common = Math.min(key.length, prefixLength);
+            for (int i = 0; i < common; i++) {
+                if (key[i] != other[i]) {
+                    return Byte.compareUnsigned(key[i], other[i]);
+                }
+            }
+            return common - prefixLength;
         }
 
         /** The number of keys below {@code key}, or at or below it. */

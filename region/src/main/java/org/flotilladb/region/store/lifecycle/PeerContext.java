@@ -34,6 +34,12 @@ import org.flotilladb.region.store.txn.WaitForGraph;
 
 /** Gives the peers of a Store access to its resources and to its other peers. Used by the loop alone. */
 final class PeerContext implements StoreContext {
+    /**
+     * For rows in memory the cache holds only those that are being written. With more, the garbage collector may copy the
+     * rows in the order of the cache and not of their keys, which slows scans.
+     */
+    private static final int KEYS_OF_MEMORY = 1024;
+
     private final StoreResources resources;
     private final ReplicaRegistry regions;
     private final PlacementConnection cluster;
@@ -50,7 +56,8 @@ final class PeerContext implements StoreContext {
         this.cluster = cluster;
         this.random = random;
         this.logMemory = new LogMemory(resources.settings().logs().maxMemoryBytes());
-        this.versions = new VersionCache(resources.settings().knownVersions());
+        int keys = resources.settings().knownVersions();
+        this.versions = new VersionCache(resources.data().isInMemory() ? Math.min(keys, KEYS_OF_MEMORY) : keys);
         CommitSettings commits = resources.settings().commits();
         this.pruner = commits.skipsLog() ? new VersionPruner(resources.data(), commits.oldestReadTs()) : null;
         this.lockWaits = new WaitForGraph(

@@ -38,8 +38,7 @@ public final class MvccReader {
                 return new Read(null, lock.info(key));
             }
         }
-        byte[] from = Arrays.copyOf(prefix, prefix.length + MvccKeys.SUFFIX_BYTES);
-        MvccKeys.putLong(from, prefix.length, ~readTs);
+        byte[] from = readTs == Long.MAX_VALUE ? prefix : MvccKeys.write(key, readTs);
         byte[] end = MvccKeys.prefixEnd(prefix);
         while (true) {
             Pair version = reader.first(Family.WRITE, from, end);
@@ -53,7 +52,7 @@ public final class MvccReader {
             if (changedTs == 0) {
                 return Read.ABSENT;
             }
-            MvccKeys.putLong(from, prefix.length, ~changedTs);
+            from = MvccKeys.write(key, changedTs);
         }
     }
 

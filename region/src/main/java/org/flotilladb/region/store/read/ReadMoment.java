@@ -76,7 +76,7 @@ final class ReadMoment {
         this.session = session;
         changes = store.states.changes();
         view = store.states.view();
-        if (needsSnapshot || !store.states.areUnchangedSince(changes)) {
+        if (needsSnapshot || store.data.isInMemory() || !store.states.areUnchangedSince(changes)) {
             takeSnapshotAndStates();
         }
     }
@@ -233,12 +233,20 @@ final class ReadMoment {
     }
 
     private Read read(ReadState state, byte[] key) {
-        RegionReadCache cache = snapshot == null && keysRead++ < KEYS_WITHOUT_SNAPSHOT
-                ? state.peer().readCache()
-                : null;
+        // The cache has the rows of this moment until rows change. After that only a storage snapshot has them.
+        if (snapshot == null && keysRead++ >= KEYS_WITHOUT_SNAPSHOT && snapshot() == null) {
+            return Read.NOT_SERVED;
+        }
+        RegionReadCache cache =
+                snapshot == null || (!store.data.isInMemory() && store.states.areUnchangedSince(changes))
+                        ? state.peer().readCache()
+                        : null;
         Read read = cache == null ? null : cache.get(key, Long.MAX_VALUE);
-        if (read != null) {
+        if (read != null && snapshot == null) {
             return hasPassed() ? Read.NOT_SERVED : read;
+        }
+        if (read != null && store.states.areUnchangedSince(changes)) {
+            return read;
         }
         KvSnapshot rows = snapshot();
         read = rows == null ? Read.NOT_SERVED : MvccReader.get(rows, key, Long.MAX_VALUE);
