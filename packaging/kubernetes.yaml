@@ -43,7 +43,8 @@ spec:
     metadata:
       labels: {app: flotilla}
     spec:
-      terminationGracePeriodSeconds: 60
+      # The longest time that a pod waits for a missing one before it ends.
+      terminationGracePeriodSeconds: 900
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -64,39 +65,53 @@ spec:
           env:
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-          command: [bash, -c]
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          # The first three pods create the cluster. Later ones join it.
           args:
-            - |
-              # The first three pods create the cluster. Later ones join it.
-              case ${HOSTNAME##*-} in
-                0 | 1 | 2) start=--peers ;;
-                *) start=--join ;;
-              esac
-              exec flotilla server --data /data --replace-lost --listen 0.0.0.0:7411 --advertise "$HOSTNAME.flotilla:7411" \
-                "$start" flotilla-0.flotilla:7411,flotilla-1.flotilla:7411,flotilla-2.flotilla:7411 \
-                --label "host=$MACHINE" --certs /certs
+            - server
+            - --data=/data
+            - --replace-lost
+            - --listen=0.0.0.0:7411
+            - --advertise=$(POD).flotilla:7411
+            - --peers=flotilla-0.flotilla:7411,flotilla-1.flotilla:7411,flotilla-2.flotilla:7411
+            - --label=host=$(MACHINE)
+            - --certs=/certs
+            - --http=0.0.0.0:7412
           ports:
             - {name: flotilla, containerPort: 7411}
+            - {name: probes, containerPort: 7412}
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 2Gi}
-          # A node opens its port when it has replayed its log.
           startupProbe:
-            tcpSocket: {port: flotilla}
-            periodSeconds: 5
-            failureThreshold: 720
-          # Without a majority a node must not be restarted, so this probe does not ask for the status of the cluster.
+            httpGet: {path: /live, port: probes}
+            periodSeconds: 2
+            failureThreshold: 60
           livenessProbe:
-            tcpSocket: {port: flotilla}
+            httpGet: {path: /live, port: probes}
             periodSeconds: 20
             timeoutSeconds: 5
             failureThreshold: 6
-          # The next pod is restarted when all replicas are complete again. Clients reach pods that are not ready, too.
+          # Clients reach pods that are not ready, too.
           readinessProbe:
-            exec:
-              command: [env, FLOTILLA_JAVA_OPTS=-Xmx64m, flotilla, status, "127.0.0.1:7411", --ready, --certs, /certs]
-            periodSeconds: 30
-            timeoutSeconds: 20
+            httpGet: {path: /ready, port: probes}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    while exec 3<>/dev/tcp/127.0.0.1/7412; do
+                      printf 'GET /ready HTTP/1.0\r\n\r\n' >&3
+                      read -r _ status _ <&3
+                      [ "$status" != 200 ] || break
+                      sleep 1
+                    done
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,0 +1,136 @@
+# An application with embedded nodes, as a StatefulSet. Each instance keeps its data in a volume.
+# Replace the image, the port 8080, the path of its health check, and the variable from which the application takes its URL. Then:
+#   flotilla certs certs app-nodes
+#   kubectl create secret generic app-certs --from-file=certs/app-nodes
+#   kubectl create secret generic app-database --from-literal=password=...
+#   kubectl apply -f kubernetes-statefulset.yaml
+# docs/deployment.md explains the probes, and how to scale.
+apiVersion: v1
+kind: Service
+metadata:
+  name: app
+spec:
+  selector: {app: app}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: app-nodes
+spec:
+  clusterIP: None
+  # The nodes must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: {app: app}
+  ports:
+    - {name: flotilla, port: 7411}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: app
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: app}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: app
+spec:
+  replicas: 3
+  serviceName: app-nodes
+  # A cluster needs a majority to start, so no pod can wait for the one before it.
+  podManagementPolicy: Parallel
+  updateStrategy: {type: RollingUpdate}
+  selector:
+    matchLabels: {app: app}
+  template:
+    metadata:
+      labels: {app: app}
+    spec:
+      # The longest time that a pod waits for a missing one before it ends.
+      terminationGracePeriodSeconds: 900
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: app}
+      containers:
+        - name: app
+          image: app
+          env:
+            - name: MACHINE
+              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+            - name: SPRING_DATASOURCE_URL
+              value: "jdbc:flotilla:node:/data/node;DISCOVER=app-nodes:7411;EXPECT=3;HTTP=0.0.0.0:7412;CERTS=/certs;LABEL=host=$(MACHINE)"
+            - name: SPRING_DATASOURCE_USERNAME
+              value: SA
+            - name: SPRING_DATASOURCE_PASSWORD
+              valueFrom: {secretKeyRef: {name: app-database, key: password}}
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: flotilla, containerPort: 7411}
+            - {name: probes, containerPort: 7412}
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
+          # /ready fails at all nodes while one is missing. As the readiness probe, it would take all pods out of the service.
+          startupProbe:
+            httpGet: {path: /ready, port: probes}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 1800
+          readinessProbe:
+            httpGet: {path: /actuator/health/readiness, port: http}
+            periodSeconds: 5
+          livenessProbe:
+            httpGet: {path: /live, port: probes}
+            periodSeconds: 20
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - |
+                    while exec 3<>/dev/tcp/127.0.0.1/7412; do
+                      printf 'GET /ready HTTP/1.0\r\n\r\n' >&3
+                      read -r _ status _ <&3
+                      [ "$status" != 200 ] || break
+                      sleep 1
+                    done
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: certs, mountPath: /certs, readOnly: true}
+            # RocksDB's native library is extracted there while it loads.
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: certs
+          secret: {secretName: app-certs, defaultMode: 0440}
+        - name: tmp
+          emptyDir: {}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}
