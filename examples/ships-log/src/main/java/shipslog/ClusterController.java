@@ -1,9 +1,15 @@
 package shipslog;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.event.EventListener;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -30,27 +36,46 @@ class ClusterController {
      */
     record Instance(int number, String address, String leader, String servedBy, double readMs) {}
 
+    /** An instance that the script runs, or will start again. */
+    record Page(int number, String url, boolean isBeingReplaced) {}
+
     private final JdbcClient sql;
     private final int number;
-    private final String address;
-    private final List<String> pages;
+    private final Path home;
+    private final List<String> urls;
+    /** Known after the first read of the own replica. */
+    private volatile String address;
 
     ClusterController(
             JdbcClient sql,
             @Value("${instance}") int number,
-            @Value("${spring.datasource.url}") String url,
-            @Value("${pages}") List<String> pages) {
+            @Value("${home}") String home,
+            @Value("${pages}") List<String> urls) {
         this.sql = sql;
         this.number = number;
-        Matcher listen = Pattern.compile("LISTEN=([^;]+)").matcher(url);
-        this.address = listen.find() ? listen.group(1) : url;
-        this.pages = pages;
+        this.home = Path.of(home);
+        this.urls = urls;
     }
 
-    /** The addresses of all instances. */
+    /** Tells the script when an old instance may end. Kubernetes would ask the node itself, by HTTP. */
+    @EventListener(ApplicationReadyEvent.class)
+    void announceReadiness() throws InterruptedException {
+        while (!sql.sql("SELECT FLOTILLA_READY()").query(Boolean.class).single()) {
+            Thread.sleep(200);
+        }
+        System.out.println("Instance " + number + " is ready");
+    }
+
     @GetMapping("/pages")
-    List<String> pages() {
-        return pages;
+    List<Page> pages() {
+        return IntStream.rangeClosed(1, urls.size())
+                .filter(each -> Files.exists(home.resolve(String.valueOf(each))))
+                .mapToObj(each -> new Page(each, urls.get(each - 1), Files.exists(replaceRequest(each))))
+                .toList();
+    }
+
+    private Path replaceRequest(int instance) {
+        return home.resolve(instance + "/replace");
     }
 
     @GetMapping("/instance")
@@ -65,14 +90,27 @@ class ClusterController {
                 .query(String.class)
                 .optional()
                 .orElse(null);
-        return new Instance(number, address, leader, servedBy(leader), readMs);
+        String servedBy = servedBy(leader);
+        return new Instance(number, address, leader, servedBy, readMs);
     }
 
     /** The plan contains the replica that served a read, unless it was the leader. */
     private String servedBy(String leader) {
         String plan = sql.sql("EXPLAIN ANALYZE " + READ).query(String.class).single();
         Matcher named = ADDRESS.matcher(plan);
-        return named.find() ? named.group() : leader;
+        if (!named.find()) {
+            return leader;
+        }
+        if (plan.contains("the newest versions")) {
+            address = named.group();
+        }
+        return named.group();
+    }
+
+    /** Asks the script for a new instance in place of this one. */
+    @PostMapping("/replace")
+    void replace() throws IOException {
+        Files.writeString(replaceRequest(number), "");
     }
 
     /** Ends the process without any cleanup, like {@code kill -9}. */

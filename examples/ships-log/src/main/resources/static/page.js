@@ -11,8 +11,8 @@ const byId = id => document.getElementById(id);
 const pause = ms => new Promise(done => setTimeout(done, ms));
 const time = ms => ms >= 1000 ? `${(ms / 1000).toFixed(1)} s` : `${ms < 10 ? ms.toFixed(2) : ms.toFixed(0)} ms`;
 
-/** What each page's instance said last; state is 'up', 'away' (no process) or 'waiting' (for a majority or a leader). */
-const instances = [];
+/** What each page's instance said last; state is 'up', 'away' (no process), 'starting' or 'waiting' (for a majority or a leader). */
+let instances = [];
 
 async function ask(page, path, body) {
   const options = { signal: AbortSignal.timeout(PATIENCE_MS) };
@@ -28,7 +28,7 @@ async function ask(page, path, body) {
 /** Asks one instance after the other until one answers. */
 async function askAny(path, body) {
   for (;;) {
-    for (const instance of instances.filter(each => each.state !== 'away')) {
+    for (const instance of instances.filter(each => each.state !== 'away' && each.state !== 'starting')) {
       try {
         return await ask(instance.page, path, body);
       } catch { /* the next one */ }
@@ -38,12 +38,12 @@ async function askAny(path, body) {
 }
 
 async function watch(instance) {
-  for (;;) {
+  while (instances.includes(instance)) {
     try {
       Object.assign(instance, await ask(instance.page, 'instance'), { state: 'up' });
     } catch (e) {
       // The connection to a killed process is refused immediately. A timeout means that the process runs.
-      instance.state = e instanceof TypeError ? 'away' : 'waiting';
+      if (instance.state !== 'starting') instance.state = e instanceof TypeError ? 'away' : 'waiting';
     }
     show();
     await pause(POLL_MS);
@@ -53,15 +53,16 @@ async function watch(instance) {
 function show() {
   const up = instances.filter(each => each.state === 'up');
   const leaders = new Set(up.map(each => each.leader));
-  const leader = instances.find(each => each.state !== 'away' && leaders.has(each.address));
+  const leader = instances.find(each => each.state !== 'away' && each.address && leaders.has(each.address));
   const answerer = each => {
     const found = instances.find(other => other.address === each.servedBy);
     if (found === each) return 'answered by its own replica';
     // Until the next answer, the last one may name an instance that has been killed since.
     return found?.state === 'away' ? 'A new leader takes over.' : `answered by ${found ? `instance ${found.number}` : each.servedBy}`;
   };
-  const away = instances.filter(each => each.state === 'away').length;
-  const hasMajority = 2 * away < instances.length;
+  const away = instances.filter(each => each.state === 'away' && !each.isBeingReplaced).length;
+  const hasMajority = away < 2;
+  const isChanging = away > 0 || instances.some(each => each.isBeingReplaced);
   instances.forEach(each => {
     const card = each.card;
     const state = each.state === 'up' && !hasMajority ? 'waiting' : each.state;
@@ -70,12 +71,14 @@ function show() {
     card.className = `card ${state}${leads ? ' leads' : ''}`;
     put('.state', state === 'up' ? (leads ? 'leads' : leader ? 'follows' : 'votes') : state);
     put('.figure', state === 'up' ? time(each.readMs) : '…');
-    put('.detail', {
+    put('.detail', each.isBeingReplaced ? 'It hands over and ends as soon as a new instance has a copy of the data.' : {
       up: answerer(each),
       away: 'The process is gone. It starts again after 15 seconds and catches up.',
+      starting: 'A new instance with an empty directory. It finds the others and copies the data.',
       waiting: 'The instance runs and waits for the others.',
     }[state]);
-    card.querySelector('.kill').disabled = state === 'away';
+    card.querySelector('.kill').disabled = state === 'away' || state === 'starting';
+    card.querySelector('.replace').disabled = state !== 'up' || isChanging;
   });
   byId('notice').hidden = hasMajority;
   byId('notice').textContent = `${away} of ${instances.length} instances are away. Nothing is lost; commits wait until most instances run.`;
@@ -116,16 +119,32 @@ async function read() {
   }));
 }
 
-async function start() {
-  for (const page of await ask('', 'pages')) {
-    const card = byId('card').content.cloneNode(true).firstElementChild;
-    const instance = { page, card, number: instances.length + 1, state: 'waiting' };
-    card.querySelector('h2').textContent = `Instance ${instance.number}`;
-    card.querySelector('.kill').onclick = () => ask(page, 'kill', {}).catch(() => { instance.state = 'away'; show(); });
-    instances.push(instance);
-    byId('instances').append(card);
+/** Adds and removes cards, so that they show the instances that the script runs. */
+function showPages(pages, stateOfNew) {
+  const stays = each => pages.some(page => page.number === each.number);
+  instances.filter(each => !stays(each)).forEach(each => each.card.remove());
+  instances = instances.filter(stays);
+  for (const { number, url, isBeingReplaced } of pages) {
+    const instance = instances.find(each => each.number === number) ?? addInstance(number, url, stateOfNew);
+    instance.isBeingReplaced = isBeingReplaced;
   }
-  instances.forEach(watch);
+  show();
+}
+
+function addInstance(number, page, state) {
+  const card = byId('card').content.cloneNode(true).firstElementChild;
+  const instance = { page, card, number, state };
+  card.querySelector('h2').textContent = `Instance ${number}`;
+  card.querySelector('.kill').onclick = () => ask(page, 'kill', {}).catch(() => { instance.state = 'away'; show(); });
+  card.querySelector('.replace').onclick = () => ask(page, 'replace', {}).then(() => { instance.isBeingReplaced = true; show(); });
+  instances.push(instance);
+  byId('instances').append(card);
+  watch(instance);
+  return instance;
+}
+
+async function start() {
+  showPages(await ask('', 'pages'), 'waiting');
   sail();
   byId('write').onsubmit = async event => {
     event.preventDefault();
@@ -135,6 +154,7 @@ async function start() {
     await read();
   };
   for (;;) {
+    showPages(await askAny('pages'), 'starting');
     await read();
     await pause(POLL_MS);
   }
