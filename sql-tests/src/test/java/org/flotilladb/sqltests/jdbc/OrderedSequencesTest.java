@@ -1,6 +1,7 @@
 package org.flotilladb.sqltests.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
@@ -187,6 +188,22 @@ public class OrderedSequencesTest {
                 values.add(run(first, "SELECT NEXT VALUE FOR s"));
             }
             assertEquals(List.of("1", "2", "3", "13", "2", "12", "22", "23"), values);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"item", "named"})
+    void rejectedRowUsesUpOneValueAndLaterRowsNone(String table) throws SQLException {
+        try (Connection connection = connect(1, "")) {
+            for (String sql : schema("START WITH 1")) {
+                run(connection, sql);
+            }
+            run(connection, "ALTER TABLE " + table + " ADD UNIQUE (n)");
+            String insert = "INSERT INTO " + table + " (n) VALUES ";
+            run(connection, insert + "(1)");
+            assertThrows(SQLException.class, () -> run(connection, insert + "(1), (2), (3)"));
+            run(connection, insert + "(4)");
+            assertEquals("1 3", run(connection, "SELECT id FROM " + table + " ORDER BY id"));
         }
     }
 

@@ -2,8 +2,12 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import org.h2.engine.DbObject;
+import org.h2.expression.ExpressionVisitor;
+import org.h2.expression.SequenceValue;
 import org.h2.result.Row;
 import org.h2.schema.Sequence;
 import org.h2.table.Column;
@@ -87,7 +91,7 @@ public final class TakenSequenceValues {
     /** Returns the values for the rows after the one that fails. H2 would not have taken them. */
     void failsAt(Column[] columns, Row row) {
         for (Column column : columns) {
-            Sequence identity = column.getSequence();
+            Sequence identity = sequenceOf(column);
             Value value = identity == null ? null : row.getValue(column.getColumnId());
             if (value == null || value == ValueNull.INSTANCE) {
                 continue;
@@ -102,6 +106,22 @@ public final class TakenSequenceValues {
                 }
             }
         }
+    }
+
+    /** Returns the sequence whose values a column stores unchanged, or null. */
+    private static Sequence sequenceOf(Column column) {
+        if (column.getSequence() != null
+                || !isInteger(column.getType().getValueType())
+                || !(column.getEffectiveDefaultExpression() instanceof SequenceValue next)) {
+            return column.getSequence();
+        }
+        HashSet<DbObject> named = new HashSet<>();
+        next.isEverything(ExpressionVisitor.getDependenciesVisitor(named));
+        return (Sequence) named.iterator().next();
+    }
+
+    private static boolean isInteger(int type) {
+        return type >= Value.TINYINT && type <= Value.BIGINT;
     }
 
     private static boolean isWithin(Range range, long next) {
