@@ -321,8 +321,7 @@ class ApplicationNodeTest {
                 replaced.setReplaceLost(true);
                 replaced.setPeers(String.join(",", peers));
                 try (Connection connection = replaced.getConnection()) {
-                    assertEquals(
-                            "4", value(connection, "SELECT COUNT(*) FROM FLOTILLA.STORES"), "the former one is listed");
+                    assertEquals("1", value(connection, "SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'UP' AND ADDRESS = '" + listen + "'"));
                 }
             }
         } finally {
