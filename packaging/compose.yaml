@@ -47,7 +47,7 @@ services:
     profiles: [shell]
     healthcheck:
       disable: true
-    command: shell jdbc:flotilla://node1:7411,node2:7411,node3:7411/main;CERTS=/certs
+    command: shell jdbc:flotilla://node1:7411,node2:7411,node3:7411/main --certs /certs
     volumes: [certs-client:/certs:ro]
 
 volumes:
