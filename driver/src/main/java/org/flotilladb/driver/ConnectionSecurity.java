@@ -54,7 +54,7 @@ final class ConnectionSecurity {
                     ? CertificateFiles.ofAuthority(Path.of(authority))
                     : CertificateFiles.ofClient(Path.of(directory));
             return new ClientSecurity(
-                    new TlsCertificates(files),
+                    new TlsCertificates(files, url.hosts()),
                     new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)));
         } catch (CertificateException e) {
             throw UrlSettings.error(e.getMessage());

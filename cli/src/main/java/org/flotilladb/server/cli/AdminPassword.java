@@ -39,9 +39,11 @@ final class AdminPassword {
 
     private static String read(Path file) {
         try {
-            if (LocalFiles.exceedsMode(file, "rw-------")) {
-                throw new UsageException("--admin-password-file " + file
-                        + " can be read by other users of this machine: run chmod 600 " + file);
+            // Kubernetes mounts a secret for the group of the process.
+            if (LocalFiles.exceedsMode(file, "rw-r-----")) {
+                throw new UsageException(
+                        "--admin-password-file " + file + " is open to other users of this machine: run chmod 600 "
+                                + file + ", or mount it with mode 0440");
             }
             String password = Files.readString(file).strip();
             if (password.isEmpty()) {

@@ -11,6 +11,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.flotilladb.server.cli.common.UsageException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +32,9 @@ class AdminPasswordTest {
                 .getMessage()
                 .contains("chmod 600"));
 
-        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-        assertEquals("secret", AdminPassword.find(file, true));
+        for (String mode : List.of("rw-------", "r--r-----")) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+            assertEquals("secret", AdminPassword.find(file, true));
+        }
     }
 }

@@ -11,7 +11,7 @@ public interface ConnectionAuthenticator {
     /**
      * Starts the login of a connection.
      *
-     * @param certificateName the common name in the certificate of the other side, or null if it has none
+     * @param certificateName the user in the certificate of the other side, the name of nodes, or null
      */
     Dialog begin(Handshake remote, String certificateName, InetAddress address);
 

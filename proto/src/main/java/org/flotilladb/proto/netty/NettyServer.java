@@ -134,7 +134,7 @@ public final class NettyServer implements AutoCloseable {
                             connection.close();
                             return;
                         }
-                        ServerLogin login = new ServerLogin(security.authenticator(), logins);
+                        ServerLogin login = new ServerLogin(security, logins);
                         if (!login.begin(connection.remoteAddress().getAddress())) {
                             LOG.warn(
                                     "Rejecting a connection from {}: {} connections from there have not logged in",

@@ -11,11 +11,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Outcome;
 import org.flotilladb.proto.netty.limit.LoginLimit;
-import org.flotilladb.proto.tls.CertificateName;
+import org.flotilladb.proto.tls.TlsCertificates;
 
 /** The login on one accepted connection. Runs on its event loop. */
 final class ServerLogin {
     private final ConnectionAuthenticator authenticator;
+    private final TlsCertificates certificates;
     private final LoginLimit limit;
     private ConnectionAuthenticator.Dialog dialog;
     /** The first handshake, which identifies the other side. */
@@ -25,12 +26,10 @@ final class ServerLogin {
     /** The address that the limit counts for this connection, until its login or its end; or null. */
     private InetAddress counted;
 
-    /**
-     * @param authenticator null if the server requires no login
-     * @param limit shared by all connections of the server
-     */
-    ServerLogin(ConnectionAuthenticator authenticator, LoginLimit limit) {
-        this.authenticator = authenticator;
+    /** @param limit shared by all connections of the server */
+    ServerLogin(ServerSecurity security, LoginLimit limit) {
+        this.authenticator = security.authenticator();
+        this.certificates = security.certificates();
         this.limit = limit;
     }
 
@@ -88,11 +87,11 @@ final class ServerLogin {
                 }));
     }
 
-    /** The common name in the verified certificate of the other side; null if it has none. */
-    private static String certificateName(ChannelHandlerContext context) {
+    /** The owner of the verified certificate of the other side; null if it has none. */
+    private String certificateName(ChannelHandlerContext context) {
         SslHandler tls = context.pipeline().get(SslHandler.class);
         try {
-            return CertificateName.of(
+            return certificates.owner(
                     (X509Certificate) tls.engine().getSession().getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
             // Without a certificate, the other side must log in with a password.

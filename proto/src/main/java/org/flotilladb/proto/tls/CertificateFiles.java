@@ -2,6 +2,7 @@ package org.flotilladb.proto.tls;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /**
  * The PEM files of a node or a client.
@@ -14,17 +15,18 @@ public record CertificateFiles(Path authority, Path certificate, Path key) {
     private static final String AUTHORITY = "ca.crt";
 
     /**
-     * The files {@code ca.crt}, {@code node.crt} and {@code node.key} of a directory.
+     * The files {@code ca.crt}, {@code node.crt} and {@code node.key} of a directory. The last two may be named {@code tls.crt} and {@code
+     * tls.key}, as in a secret of Kubernetes.
      *
      * @throws CertificateException if a file is missing
      */
     public static CertificateFiles ofNode(Path directory) {
-        return of(directory, "node");
+        return of(directory, firstPresent(directory, "node", "tls"));
     }
 
     /**
      * The files {@code ca.crt}, {@code client.crt} and {@code client.key} of a directory. Commands on the machine of a node may use its
-     * {@code node.crt} and {@code node.key} instead.
+     * {@code node.crt} and {@code node.key} instead. The names {@code tls.crt} and {@code tls.key} work, too.
      *
      * @throws CertificateException if a file is missing
      */
@@ -33,8 +35,15 @@ public record CertificateFiles(Path authority, Path certificate, Path key) {
     }
 
     private static String clientFile(Path directory) {
-        boolean isNode = !Files.exists(directory.resolve("client.crt")) && Files.exists(directory.resolve("node.crt"));
-        return isNode ? "node" : "client";
+        return firstPresent(directory, "client", "node", "tls");
+    }
+
+    /** Without any of the certificates, the error names the first. */
+    private static String firstPresent(Path directory, String... names) {
+        return Stream.of(names)
+                .filter(name -> Files.exists(directory.resolve(name + ".crt")))
+                .findFirst()
+                .orElse(names[0]);
     }
 
     /** For a client that logs in with a password. */
@@ -62,13 +71,16 @@ public record CertificateFiles(Path authority, Path certificate, Path key) {
         return file;
     }
 
-    /** The user in the certificate of a client; empty if the file is missing or has none, which an attempt to connect will report. */
+    /**
+     * The user in the certificate of a client; empty if the file is missing, which an attempt to connect will report. A certificate without
+     * a common name can only be that of a node.
+     */
     public static String clientName(Path directory) {
         try {
             String name = CertificateName.of(
                     LoadedCertificates.certificates(directory.resolve(clientFile(directory) + ".crt"))
                             .get(0));
-            return name == null ? "" : name;
+            return name == null ? CertificateName.NODE : name;
         } catch (CertificateException e) {
             return "";
         }

@@ -10,27 +10,22 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /** The content of {@link CertificateFiles} at one moment. Immutable. */
 final class LoadedCertificates {
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
-    private static final Pattern PRIVATE_KEY =
-            Pattern.compile("-----BEGIN PRIVATE KEY-----([A-Za-z0-9+/=\\s]*)-----END PRIVATE KEY-----");
     private static final byte[] SIGNED = {1, 2, 3, 4};
 
     private final SslContext client;
@@ -44,14 +39,14 @@ final class LoadedCertificates {
     }
 
     /** @throws CertificateException if a file is not valid, or the key does not belong to the certificate */
-    static LoadedCertificates load(CertificateFiles files) {
+    static LoadedCertificates load(CertificateFiles files, ClusterNames names) {
         List<X509Certificate> authority = certificates(files.authority());
         List<X509Certificate> all = new ArrayList<>(authority);
         SslContextBuilder client = SslContextBuilder.forClient();
         SslContextBuilder server = null;
         if (files.certificate() != null) {
             List<X509Certificate> chain = certificates(files.certificate());
-            PrivateKey key = privateKey(files.key());
+            PrivateKey key = privateKey(files.key(), chain.get(0));
             checkPair(files, chain.get(0), key);
             all.addAll(chain);
             client.keyManager(key, chain);
@@ -65,17 +60,29 @@ final class LoadedCertificates {
             return new LoadedCertificates(
                     client.sslProvider(SslProvider.JDK)
                             .protocols(PROTOCOLS)
-                            .trustManager(authority)
+                            .trustManager(names.extend(trustManager(authority)))
                             .endpointIdentificationAlgorithm("HTTPS")
                             .build(),
                     server == null ? null : server.build(),
                     all.stream()
                             .min(Comparator.comparing(X509Certificate::getNotAfter))
                             .orElseThrow());
-        } catch (SSLException e) {
+        } catch (IOException | GeneralSecurityException e) {
             throw new CertificateException(
                     "The certificates in " + files.authority().getParent() + " cannot be used: " + e.getMessage(), e);
         }
+    }
+
+    private static X509ExtendedTrustManager trustManager(List<X509Certificate> authority)
+            throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        for (X509Certificate each : authority) {
+            store.setCertificateEntry("authority " + store.size(), each);
+        }
+        TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+        factory.init(store);
+        return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 
     /** The configuration of connections that this side opens. */
@@ -109,27 +116,12 @@ final class LoadedCertificates {
         throw new CertificateException("The file " + file + " contains no certificate.");
     }
 
-    private static PrivateKey privateKey(Path file) {
-        byte[] encoded;
+    private static PrivateKey privateKey(Path file, X509Certificate certificate) {
         try {
-            Matcher pem = PRIVATE_KEY.matcher(Files.readString(file));
-            if (!pem.find()) {
-                throw new CertificateException("The file " + file
-                        + " is not an unencrypted PKCS#8 key: convert it with openssl pkcs8 -topk8 -nocrypt -in " + file
-                        + " -out NEW.key");
-            }
-            encoded = Base64.getMimeDecoder().decode(pem.group(1));
+            return PrivateKeyFile.read(file, certificate.getPublicKey());
         } catch (IOException e) {
             throw new CertificateException("The file " + file + " cannot be read: " + e.getMessage(), e);
         }
-        for (String algorithm : List.of("EC", "RSA", "EdDSA")) {
-            try {
-                return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-            } catch (GeneralSecurityException e) {
-                // The key has another algorithm.
-            }
-        }
-        throw new CertificateException("The key in " + file + " has an unknown algorithm: use an EC or RSA key.");
     }
 
     /** Signs a text, because the JDK notices a wrong key only when a connection begins. */

@@ -5,6 +5,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,19 +24,39 @@ public final class TlsCertificates {
     private static final Duration WARN_BEFORE = Duration.ofDays(30);
 
     private final CertificateFiles files;
+    private final ClusterNames names;
     private LoadedCertificates current;
     private List<Object> stamp;
     private long checkedNs;
 
     /** @throws CertificateException if the files are not valid */
     public TlsCertificates(CertificateFiles files) {
+        this(files, List.of());
+    }
+
+    /**
+     * @param clusterNames names that stand for all nodes, each as {@code host} or {@code host:port}. A certificate for one of them is that of a
+     *     node, at any address.
+     * @throws CertificateException if the files are not valid
+     */
+    public TlsCertificates(CertificateFiles files, List<String> clusterNames) {
         this.files = files;
+        this.names = new ClusterNames(clusterNames);
         this.stamp = stamp(files);
-        this.current = LoadedCertificates.load(files);
+        this.current = LoadedCertificates.load(files, names);
         this.checkedNs = System.nanoTime();
     }
 
-    /** The handler of a connection to a node. It verifies that the certificate of the node contains this host. */
+    public CertificateFiles files() {
+        return files;
+    }
+
+    /** Returns the user of a verified certificate, {@link CertificateName#NODE}, or null. */
+    public String owner(X509Certificate certificate) {
+        return names.areIn(certificate) ? CertificateName.NODE : CertificateName.of(certificate);
+    }
+
+    /** The handler of a connection to a node. It verifies that the certificate contains this host or a name of the cluster. */
     public SslHandler client(ByteBufAllocator allocator, String host, int port) {
         // An IPv6 address has brackets in an address, but not in a certificate.
         String name = host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
@@ -77,7 +98,7 @@ public final class TlsCertificates {
         }
         stamp = newest;
         try {
-            current = LoadedCertificates.load(files);
+            current = LoadedCertificates.load(files, names);
             LOG.info(
                     "New connections use the changed certificates of {}",
                     files.authority().getParent());

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,6 +97,49 @@ class TlsConnectionTest {
             assertContains(
                     "authority that this side does not trust",
                     request(server, "localhost", clientOf(new TestAuthority("foreign"), "correct")));
+        }
+    }
+
+    @Test
+    void certificateForNameOfClusterServesAtEveryAddress() throws Exception {
+        List<String> names = List.of("other.internal", "App.Internal.:7411");
+        CertificateFiles files = authority.node(directory, "app.internal", "app.internal", YEAR);
+        ClientSecurity peer = new ClientSecurity(new TlsCertificates(files, names), null);
+        try (NettyServer server = serve(new ServerSecurity(peer.certificates(), new OneUser()))) {
+            assertEquals("accepted", request(server, "127.0.0.1", peer));
+            ClientSecurity ofOtherCluster =
+                    new ClientSecurity(new TlsCertificates(files, List.of("other.internal:7411")), null);
+            assertContains("for another host", request(server, "127.0.0.1", ofOtherCluster));
+            CertificateFiles foreign = new TestAuthority("foreign").client(directory.resolve("foreign"), "SA");
+            assertContains(
+                    "authority that this side does not trust",
+                    request(server, "127.0.0.1", new ClientSecurity(new TlsCertificates(foreign, names), null)));
+        }
+    }
+
+    @Test
+    void wildcardServesNameOfClusterButIdentifiesNoNode() throws Exception {
+        TlsCertificates certificates = new TlsCertificates(
+                authority.node(directory, "web", "*.app.internal", YEAR), List.of("db.app.internal"));
+        try (NettyServer server = serve(new ServerSecurity(certificates, new OneUser()))) {
+            assertEquals("no certificate", request(server, "127.0.0.1", new ClientSecurity(certificates, null)));
+        }
+    }
+
+    @Test
+    void bothAuthoritiesAreTrustedDuringRotation() throws Exception {
+        CertificateFiles old = authority.node(directory.resolve("old"), "localhost", YEAR);
+        CertificateFiles next = new TestAuthority("test authority").node(directory.resolve("next"), "localhost", YEAR);
+        String both = Files.readString(old.authority()) + Files.readString(next.authority());
+        List<TlsCertificates> sides = new ArrayList<>();
+        for (CertificateFiles files : List.of(old, next)) {
+            Files.writeString(files.authority(), both);
+            sides.add(new TlsCertificates(files));
+        }
+        for (int i = 0; i < 2; i++) {
+            try (NettyServer server = serve(new ServerSecurity(sides.get(i), new OneUser()))) {
+                assertEquals("accepted", request(server, "localhost", new ClientSecurity(sides.get(1 - i), null)));
+            }
         }
     }
 
@@ -228,7 +272,7 @@ class TlsConnectionTest {
         }
     }
 
-    /** Knows the user SA, by password or by certificate. */
+    /** Knows nodes, and the user SA by password or by certificate. */
     private static final class OneUser implements ConnectionAuthenticator {
         private static final ScramVerifier VERIFIER = ScramVerifier.of("correct", new byte[16]);
 
@@ -247,7 +291,7 @@ class TlsConnectionTest {
                                         : Outcome.accepted(complete(last), AccessRights.ALL));
                     } else if (step.getScram().isEmpty()) {
                         answer.accept(
-                                "SA".equals(certificateName)
+                                "SA".equals(certificateName) || "node".equals(certificateName)
                                         ? Outcome.accepted(complete(""), AccessRights.ALL)
                                         : Outcome.rejected("no certificate"));
                     } else {

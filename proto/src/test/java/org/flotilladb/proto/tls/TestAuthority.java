@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 
 /** A certificate authority for tests. */
 public final class TestAuthority {
@@ -21,11 +23,21 @@ public final class TestAuthority {
 
     /** Writes the certificate of a node for a DNS name and 127.0.0.1. */
     public CertificateFiles node(Path directory, String host, Duration validFor) throws Exception {
+        return node(directory, "node", host, validFor);
+    }
+
+    public CertificateFiles node(Path directory, String commonName, String host, Duration validFor) throws Exception {
         CertificateBuilder node = valid(validFor)
-                .subject("CN=node")
-                .addSanDnsName(host)
+                .subject("CN=" + commonName)
                 .addExtendedKeyUsageServerAuth()
                 .addExtendedKeyUsageClientAuth();
+        if (host.startsWith("*")) {
+            // The builder accepts no wildcards.
+            node.addExtensionOctetString(
+                    "2.5.29.17", false, new GeneralNames(new GeneralName(GeneralName.dNSName, host)).getEncoded());
+        } else {
+            node.addSanDnsName(host);
+        }
         write(directory, "node", host.equals("localhost") ? node.addSanIpAddress("127.0.0.1") : node);
         return CertificateFiles.ofNode(directory);
     }

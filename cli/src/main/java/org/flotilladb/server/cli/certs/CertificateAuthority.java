@@ -74,7 +74,7 @@ final class CertificateAuthority {
             }
         }
         X509Certificate certificate = PemFiles.readCertificate(certificateFile);
-        PrivateKey key = PemFiles.readKey(keyFile, certificate.getPublicKey().getAlgorithm());
+        PrivateKey key = PemFiles.readKey(keyFile, certificate.getPublicKey());
         CertificateAuthority existing = new CertificateAuthority(clock, random, certificate, key);
         existing.check(certificateFile, keyFile);
         return existing;

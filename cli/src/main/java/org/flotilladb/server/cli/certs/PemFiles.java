@@ -2,25 +2,22 @@ package org.flotilladb.server.cli.certs;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.Reader;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.PKCS8EncodedKeySpec;
 import org.bouncycastle.util.io.pem.PemObject;
-import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
 import org.flotilladb.files.LocalFiles;
+import org.flotilladb.proto.tls.PrivateKeyFile;
 import org.flotilladb.server.cli.common.CliException;
 
 /**
@@ -104,20 +101,14 @@ final class PemFiles {
         }
     }
 
-    /** @param algorithm the algorithm of the public key */
-    static PrivateKey readKey(Path file, String algorithm) throws IOException {
-        try (Reader text = Files.newBufferedReader(file, StandardCharsets.ISO_8859_1);
-                PemReader reader = new PemReader(text)) {
-            PemObject content = reader.readPemObject();
-            if (content != null && content.getType().equals(KEY)) {
-                return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(content.getContent()));
-            }
+    static PrivateKey readKey(Path file, PublicKey publicKey) throws IOException {
+        try {
+            return PrivateKeyFile.read(file, publicKey);
         } catch (AccessDeniedException e) {
             throw e;
-        } catch (IOException | IllegalArgumentException | IllegalStateException | GeneralSecurityException e) {
+        } catch (IOException | org.flotilladb.proto.tls.CertificateException e) {
             throw invalidKey(file, e);
         }
-        throw invalidKey(file, null);
     }
 
     private static CliException invalidKey(Path file, Exception cause) {

@@ -23,10 +23,11 @@ import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.netty.ClientSecurity;
+import org.flotilladb.proto.tls.CertificateFiles;
+import org.flotilladb.proto.tls.CertificateName;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
-import org.flotilladb.server.node.access.NodeSecurity;
 import picocli.CommandLine.Option;
 
 /**
@@ -125,11 +126,9 @@ public final class ConnectionOptions {
                     "--ready wants the nodes of a cluster, for example 127.0.0.1:7411, but got '" + given + "'");
         }
         // A probe runs beside its node and has only the certificate of the node.
-        boolean isNode = certificates != null
-                && !Files.exists(certificates.resolve("client.crt"))
-                && Files.exists(certificates.resolve("node.crt"));
+        boolean isNode = certificates != null && CertificateName.NODE.equals(CertificateFiles.clientName(certificates));
         ClientSecurity security =
-                isNode ? NodeSecurity.of(certificates, false, null).client() : security(command, given);
+                isNode ? new ClientSecurity(security(command, given).certificates(), null) : security(command, given);
         return NoMajorityException.unless(command, given, () -> security, () -> {
             NodeReports reports = NodeReports.ask(hosts, security);
             String problem = reports.notServing(hosts);

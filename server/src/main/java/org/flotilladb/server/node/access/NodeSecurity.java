@@ -3,6 +3,7 @@ package org.flotilladb.server.node.access;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.ServerSecurity;
@@ -44,6 +45,17 @@ public final class NodeSecurity {
         } catch (CertificateException e) {
             throw new NodeStartException(e.getMessage());
         }
+    }
+
+    /**
+     * Returns a protection that takes a certificate for one of these names for that of a node, at any address.
+     *
+     * @param addresses the names by which the nodes find each other, each as {@code host} or {@code host:port}
+     */
+    public NodeSecurity withClusterNames(List<String> addresses) {
+        return certificates == null
+                ? this
+                : new NodeSecurity(new TlsCertificates(certificates.files(), addresses), insecure, initialPassword);
     }
 
     /** Checks whether the node may listen on an address. */
