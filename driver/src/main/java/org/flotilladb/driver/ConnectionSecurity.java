@@ -2,6 +2,8 @@ package org.flotilladb.driver;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Locale;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.proto.login.LoginCredentials;
@@ -50,14 +52,37 @@ final class ConnectionSecurity {
                     28000);
         }
         try {
-            CertificateFiles files = directory.isEmpty()
-                    ? CertificateFiles.ofAuthority(Path.of(authority))
-                    : CertificateFiles.ofClient(Path.of(directory));
             return new ClientSecurity(
-                    new TlsCertificates(files, url.hosts()),
+                    new TlsCertificates(files(url), url.hosts()),
                     new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)));
         } catch (CertificateException e) {
             throw UrlSettings.error(e.getMessage());
         }
+    }
+
+    private static CertificateFiles files(JdbcUrl url) {
+        String directory = url.text(UrlSetting.CERTS);
+        return directory.isEmpty()
+                ? CertificateFiles.ofAuthority(Path.of(url.text(UrlSetting.CA)))
+                : CertificateFiles.ofClient(Path.of(directory));
+    }
+
+    /** A text that is equal for two encrypted URLs only if the nodes would receive the same credentials from them. */
+    static String credentials(JdbcUrl url) {
+        String files;
+        try {
+            files = files(url).fingerprint(Instant.now());
+        } catch (CertificateException e) {
+            // The attempt to connect reports it.
+            files = e.getMessage();
+        }
+        byte[] password = DatabaseUsers.passwordHash(user(url), url.text(UrlSetting.PASSWORD));
+        return String.join(
+                ";",
+                user(url),
+                HexFormat.of().formatHex(password),
+                url.text(UrlSetting.CERTS),
+                url.text(UrlSetting.CA),
+                files);
     }
 }

@@ -21,8 +21,10 @@ import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.ClusterSettings;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.CallerThread;
@@ -77,15 +79,17 @@ final class OpenDatabases {
 
     /** @param loginTimeoutSeconds the longest time to wait for a cluster; 0: the default */
     static Connection connect(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+        String key = key(url);
         Connection connection;
         try (CallerThread caller = CallerThread.enter()) {
-            connection =
-                    url.kind() == JdbcUrl.Kind.NODE ? connectToNode(url) : connect(url, loginTimeoutSeconds, () -> {});
+            connection = url.kind() == JdbcUrl.Kind.NODE
+                    ? connectToNode(key, url)
+                    : connect(key, url, loginTimeoutSeconds, () -> {});
         }
         String init = url.text(UrlSetting.INIT);
         if (!init.isBlank()) {
             try (Statement statement = connection.createStatement()) {
-                ClusterSettings.checkJavaAllowed(keySpace(url), "INIT in a URL");
+                ClusterSettings.checkJavaAllowed(keySpace(key), "INIT in a URL");
                 statement.execute(init);
                 if (!connection.getAutoCommit()) {
                     connection.commit();
@@ -98,11 +102,11 @@ final class OpenDatabases {
         return connection;
     }
 
-    private static Connection connectToNode(JdbcUrl url) throws SQLException {
+    private static Connection connectToNode(String key, JdbcUrl url) throws SQLException {
         OpenNodes.enter(url.path());
         boolean connected = false;
         try {
-            Connection connection = connect(url, 0, () -> OpenNodes.leave(url.path()));
+            Connection connection = connect(key, url, 0, () -> OpenNodes.leave(url.path()));
             connected = true;
             return connection;
         } finally {
@@ -112,29 +116,38 @@ final class OpenDatabases {
         }
     }
 
-    /** The connections to a cluster that requires a login have the rights of their user, so users do not share them. */
+    /**
+     * Only connections with the same credentials share the network connections to a cluster that requires a login. The nodes check the first
+     * of them, and the database checks for each one that its user and password are still valid.
+     */
     private static String key(JdbcUrl url) {
         return ConnectionSecurity.isEncrypted(url)
-                ? url.plain() + ";USER=" + ConnectionSecurity.user(url)
+                ? url.plain() + ";" + ConnectionSecurity.credentials(url)
                 : url.plain();
     }
 
     /** @param onClose runs after the connection was closed */
-    private static Connection connect(JdbcUrl url, int loginTimeoutSeconds, Runnable onClose) throws SQLException {
+    private static Connection connect(String key, JdbcUrl url, int loginTimeoutSeconds, Runnable onClose)
+            throws SQLException {
         Open open;
         synchronized (OPEN) {
             open = OPEN.computeIfAbsent(
-                    key(url), key -> new Open(key, url.kind() == JdbcUrl.Kind.NODE ? url.path() : null));
+                    key, absent -> new Open(key, url.kind() == JdbcUrl.Kind.NODE ? url.path() : null));
             open.users++;
         }
         boolean connected = false;
         try {
+            // Outside the lock, so that the timeouts of several threads do not add up.
+            if (keySpace(key) instanceof RegionKeySpace shared && !shared.isOfThisProcess()) {
+                ClusterKeySpaces.awaitMajority(shared, loginTimeoutSeconds);
+            }
             String olderDatabasesWarning = null;
             SqlSession session;
             KeySpace keySpace;
             synchronized (open) {
                 closeIfStopped(open, url);
-                if (open.database == null) {
+                session = open.database == null ? null : sessionUnlessReplaced(open, url);
+                if (session == null) {
                     installShutdownHook();
                     // Other processes rely on a node, so the node and its databases stay open without connections.
                     open.closeDelaySeconds = url.kind() == JdbcUrl.Kind.NODE ? -1 : 0;
@@ -144,10 +157,8 @@ final class OpenDatabases {
                     } finally {
                         open.opener = null;
                     }
-                } else if (url.kind() == JdbcUrl.Kind.NODE) {
-                    OpenNodes.check(url);
+                    session = session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
                 }
-                session = session(open.database, url);
                 synchronized (OPEN) {
                     keySpace = open.keySpace;
                 }
@@ -181,13 +192,29 @@ final class OpenDatabases {
     /**
      * Closes a database in a directory whose Stores have stopped, so that the next connection opens the directory
      * again. A database in memory stays closed, because it would be empty; it reports why it has stopped. Also
-     * closes a database that a restore has replaced. The caller holds the lock of the database.
+     * closes a database that was dropped or replaced. The caller holds the lock of the database.
      */
     private static void closeIfStopped(Open open, JdbcUrl url) {
-        KeySpace keySpace = keySpace(url);
+        KeySpace keySpace = keySpace(open.key);
         boolean hasStopped = url.kind() != JdbcUrl.Kind.MEMORY && keySpace != null && keySpace.failure() != null;
         if (hasStopped || (open.database != null && open.database.isReplaced())) {
             close(open);
+        }
+    }
+
+    /** Opens a further session. Closes the database and returns null if the login finds it dropped or replaced. */
+    private static SqlSession sessionUnlessReplaced(Open open, JdbcUrl url) throws SQLException {
+        if (url.kind() == JdbcUrl.Kind.NODE) {
+            OpenNodes.check(url);
+        }
+        try {
+            return session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
+        } catch (SQLException e) {
+            if (!open.database.isReplaced()) {
+                throw e;
+            }
+            close(open);
+            return null;
         }
     }
 
@@ -219,19 +246,20 @@ final class OpenDatabases {
      * Opens a session. If several processes create a database at the same time, all except the first wait for a lock on
      * the catalog.
      */
-    private static SqlSession session(SqlDatabase database, JdbcUrl url) throws SQLException {
+    private static SqlSession session(SqlDatabase database, JdbcUrl url, Map<String, String> settings)
+            throws SQLException {
         long startNs = System.nanoTime();
         while (true) {
             try {
                 if (ConnectionSecurity.isByCertificate(url)) {
-                    return database.connectAuthenticated(
-                            ConnectionSecurity.user(url), UrlSettings.of(url.settings(), Scope.SESSION));
+                    return database.connectAuthenticated(ConnectionSecurity.user(url), settings);
                 }
                 return database.connect(
-                        url.text(UrlSetting.USER),
-                        url.text(UrlSetting.PASSWORD).toCharArray(),
-                        UrlSettings.of(url.settings(), Scope.SESSION));
+                        url.text(UrlSetting.USER), url.text(UrlSetting.PASSWORD).toCharArray(), settings);
             } catch (SQLException e) {
+                if (KeySpaceException.Kind.UNAVAILABLE.sqlState().equals(e.getSQLState())) {
+                    throw new SQLException(e.getMessage(), "08001", 90067, e);
+                }
                 boolean locked = LOCK_TIMED_OUT.equals(e.getSQLState());
                 if (!locked || System.nanoTime() - startNs > MAX_CATALOG_WAIT_NS) {
                     throw e;
@@ -272,8 +300,16 @@ final class OpenDatabases {
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
             olderDatabasesWarning = olderDatabasesWarning(url, name, names);
-            open.database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
-            open.database.keepStatistics();
+            SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
+            try {
+                createMainIfMissing(keySpace, url, names);
+                open.database = database;
+            } finally {
+                if (open.database == null) {
+                    database.close();
+                }
+            }
+            database.keepStatistics();
         } finally {
             if (open.database == null) {
                 keySpace.close();
@@ -283,6 +319,22 @@ final class OpenDatabases {
             open.keySpace = keySpace;
         }
         return olderDatabasesWarning;
+    }
+
+    /**
+     * The initial administrator of a cluster with certificates may begin with another database. Its account belongs in main nevertheless.
+     * Otherwise that database would keep the initial password.
+     */
+    private static void createMainIfMissing(KeySpace keySpace, JdbcUrl url, List<String> names) throws SQLException {
+        if (ConnectionSecurity.isEncrypted(url)
+                && !url.name().equals(DatabaseUsers.MAIN)
+                && !names.contains(url.name())
+                && !names.contains(DatabaseUsers.MAIN)
+                && ConnectionSecurity.user(url).equals(DatabaseUsers.INITIAL_ADMIN)) {
+            try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
+                session(main, url, Map.of()).close();
+            }
+        }
     }
 
     static KeySpace openKeySpace(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
@@ -490,8 +542,12 @@ final class OpenDatabases {
 
     /** Returns the key space of an open database for its counters, or null. */
     static KeySpace keySpace(JdbcUrl url) {
+        return keySpace(key(url));
+    }
+
+    private static KeySpace keySpace(String key) {
         synchronized (OPEN) {
-            Open open = OPEN.get(key(url));
+            Open open = OPEN.get(key);
             return open == null ? null : open.keySpace;
         }
     }

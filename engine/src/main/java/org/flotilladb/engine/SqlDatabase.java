@@ -6,7 +6,8 @@ import java.util.Map;
 /** One database of the key space, opened in this process. Thread-safe. */
 public interface SqlDatabase extends AutoCloseable {
     /**
-     * Opens a session. The first session of a new database makes its user the administrator, with this password.
+     * Opens a session for a user of this database or an administrator of the database main, as the newest catalogs have them. It
+     * continues after a change of the password. The first session of a new database makes its user the administrator, with this password.
      *
      * @param settings the session settings of the URL, with keys in upper case
      */
@@ -17,7 +18,7 @@ public interface SqlDatabase extends AutoCloseable {
 
     String name();
 
-    /** Whether a session has found that a restore has replaced the database. It must then be closed and opened again. */
+    /** Whether a session has found that the database was dropped, or replaced by a restore. It must then be closed and opened again. */
     boolean isReplaced();
 
     /**

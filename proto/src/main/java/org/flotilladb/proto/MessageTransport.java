@@ -28,8 +28,8 @@ public interface MessageTransport extends AutoCloseable {
     }
 
     /**
-     * Why a request has no response. Only {@code NOT_SENT}, {@code OTHER_CLUSTER} and {@code NOT_AUTHENTICATED} prove that the node has not
-     * executed it.
+     * Why a request has no response. Only {@code NOT_SENT}, {@code OTHER_CLUSTER}, {@code NOT_AUTHENTICATED} and {@code
+     * LOGIN_UNAVAILABLE} prove that the node has not executed it.
      */
     record Failure(Kind kind, String message) {
         /** Kinds of failure. */
@@ -46,6 +46,8 @@ public interface MessageTransport extends AutoCloseable {
             OTHER_CLUSTER,
             /** One side does not accept the certificate, the user or the password of the other. The request has not left this process. */
             NOT_AUTHENTICATED,
+            /** The node cannot check the login at the moment. The request has not left this process. */
+            LOGIN_UNAVAILABLE,
             /** This transport is closed. */
             CLOSED
         }

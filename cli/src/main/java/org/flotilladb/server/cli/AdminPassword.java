@@ -4,9 +4,9 @@ import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.files.LocalFiles;
 import org.flotilladb.server.cli.common.UsageException;
-import org.flotilladb.server.node.access.ClientAuthenticator;
 
 /**
  * Finds the password of the first administrator of a cluster. It never comes from the command line, which other users of the machine can
@@ -33,7 +33,7 @@ final class AdminPassword {
         }
         char[] typed = console.readPassword(
                 "Password for the administrator %s of a new cluster (empty: use the client certificate): ",
-                ClientAuthenticator.INITIAL_ADMIN);
+                DatabaseUsers.INITIAL_ADMIN);
         return typed == null || typed.length == 0 ? null : new String(typed);
     }
 

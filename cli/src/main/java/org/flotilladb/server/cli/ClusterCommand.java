@@ -7,10 +7,12 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.shell.RowPrinter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,6 +68,26 @@ final class ClusterCommand implements Callable<Integer> {
     @Command(description = "List the running placement operators and the last ones that ended.")
     int operators() throws SQLException {
         return print("SELECT OPERATOR_ID, REGION_ID, KIND, REASON, STATE, STEP, STEPS, AGE_MS FROM FLOTILLA.OPERATORS");
+    }
+
+    @Command(description = "List the databases, the oldest first.")
+    int databases() throws SQLException {
+        connections.databases("cluster", given()).forEach(out()::println);
+        return 0;
+    }
+
+    @Command(
+            name = "drop-database",
+            description = "Drop a database with all its data and users, also while it is in use.")
+    int dropDatabase(@Parameters(paramLabel = "NAME") String name) throws SQLException {
+        if (!NodeAddresses.isUrl(given())) {
+            // Only the database main and the database itself may drop it.
+            boolean hasMain = connections.databases("cluster", url).contains(DatabaseUsers.MAIN);
+            url = NodeAddresses.url("cluster", url) + "/" + (hasMain ? DatabaseUsers.MAIN : name);
+        }
+        call("FLOTILLA_DROP_DATABASE", name);
+        out().println("The database " + name + " is dropped.");
+        return 0;
     }
 
     @Command(description = "List the placement settings.")
@@ -195,11 +217,15 @@ final class ClusterCommand implements Callable<Integer> {
     }
 
     private Connection open() throws SQLException {
+        return connections.openCluster("cluster", given());
+    }
+
+    private String given() {
         if (url == null) {
             throw new UsageException("cluster wants a URL or HOST:PORT before the command, for example"
                     + " 'flotilla cluster 127.0.0.1:7411 stores'; see 'flotilla cluster --help'");
         }
-        return connections.openCluster("cluster", url);
+        return url;
     }
 
     private int print(String query) throws SQLException {

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -22,6 +23,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.driver.DatabaseAccess;
+import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import org.flotilladb.driver.keyspace.NodeReports;
+import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
 import org.flotilladb.server.node.NodeOptions;
@@ -92,6 +97,136 @@ class SecureClusterTest {
         value(three.get(0), "main", "SA", "first", "DROP USER app");
         for (String node : three) {
             assertRejected(node, "main", "app", "secret", "rong user name or password");
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void openConnectionOutlastsChangeOfPasswordAndRestartOfNode() throws Exception {
+        List<String> one = start("n1", ReservedPorts.addresses(1), "first");
+        String node = one.get(0);
+        value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'old' ADMIN; CREATE TABLE t (id INT)");
+        try (Connection open = DriverManager.getConnection(url(node, "main"), "app", "old");
+                Statement statement = open.createStatement()) {
+            value(node, "main", "SA", "first", "ALTER USER app SET PASSWORD 'new'");
+            assertRejected(node, "main", "app", "old", "rong user name or password");
+            nodes.remove(0).close();
+            start("n1", one, null);
+
+            assertEquals(1, statement.executeUpdate("INSERT INTO t VALUES (1)"));
+            assertEquals("1", value(node, "main", "app", "new", "SELECT COUNT(*) FROM t"));
+            assertRejected(node, "main", "app", "", "requires a login");
+            String noFiles = "jdbc:flotilla://" + node + "/main;CERTS=" + folder.resolve("none");
+            assertThrows(SQLException.class, () -> value(noFiles, "app", "", "SELECT 1"));
+
+            value(node, "main", "SA", "first", "DROP USER app; CREATE USER app PASSWORD 'third' ADMIN");
+            SQLException dropped = assertThrows(SQLException.class, () -> statement.execute("SELECT * FROM t"));
+            assertEquals("08003", dropped.getSQLState(), dropped.getMessage());
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void ticketEndsWithItsUser() throws Exception {
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
+        value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'old'");
+        ClientSecurity process = DatabaseAccess.security(url(node, "main") + ";USER=app;PASSWORD=old", null);
+        Executable connect = () ->
+                ClusterKeySpaces.connect(List.of(node), process, 20_000, 0).close();
+        assertDoesNotThrow(connect);
+        value(node, "main", "SA", "first", "ALTER USER app SET PASSWORD 'new'");
+        assertDoesNotThrow(connect);
+        value(node, "main", "SA", "first", "DROP USER app; CREATE USER app PASSWORD 'new'");
+        assertEquals(REJECTED, assertThrows(SQLException.class, connect).getSQLState());
+    }
+
+    @Test
+    @Tag("heavy")
+    void administratorsOfMainOpenAndDropEveryDatabase() throws Exception {
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
+        value(
+                node,
+                "shop",
+                "SA",
+                "first",
+                "CREATE USER ada PASSWORD 'local' ADMIN; CREATE TABLE t (id INT) AS SELECT 1");
+        value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'x' ADMIN; CREATE USER ada PASSWORD 'y' ADMIN");
+        String byCertificate = "jdbc:flotilla://" + node + "/shop;CERTS=" + certificates.resolve("client-app");
+        assertEquals("APP", value(byCertificate, "", "", "SELECT CURRENT_USER"));
+        for (String password : List.of("local", "y", "local")) {
+            assertEquals("ADA", value(node, "shop", "ada", password, "SELECT CURRENT_USER"));
+        }
+        String drop = "CALL FLOTILLA_DROP_DATABASE('shop')";
+        assertThrows(SQLException.class, () -> value(node, "shop", "ada", "local", drop));
+
+        // The reset of a forgotten password.
+        String ofNode = certificates.resolve("localhost").toString();
+        value(
+                "jdbc:flotilla://" + node + "/main;CERTS=" + ofNode,
+                "",
+                "",
+                "ALTER USER SA SET PASSWORD 'second'; DROP USER app");
+        assertRejected(node, "shop", "SA", "first", "rong user name or password");
+        assertEquals(
+                REJECTED,
+                assertThrows(SQLException.class, () -> value(byCertificate, "", "", "SELECT 1"))
+                        .getSQLState());
+
+        try (Connection open = DriverManager.getConnection(url(node, "shop"), "SA", "second")) {
+            assertEquals(
+                    new CapturedMain(0, "shop\nmain\n", ""),
+                    CapturedMain.run("cluster", node, "--certs", ofNode, "databases"));
+            assertEquals(
+                    new CapturedMain(0, "The database shop is dropped.\n", ""),
+                    CapturedMain.run("cluster", node, "--certs", ofNode, "drop-database", "shop"));
+            assertRejected(node, "shop", "ada", "local", "rong user name or password");
+            assertEquals("0", value(node, "shop", "SA", "second", "CREATE TABLE t (id INT); SELECT COUNT(*) FROM t"));
+            assertFalse(open.isValid(0));
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void userOfDatabaseChangesLargeTableOnline() throws Exception {
+        String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
+        value(node, "shop", "SA", "first", "CREATE USER app PASSWORD 'secret' ADMIN");
+        value(
+                node,
+                "shop",
+                "app",
+                "secret",
+                "CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(1, 12000)");
+        assertEquals(
+                "1", value(node, "shop", "app", "secret", "CREATE INDEX ON t (v); SELECT COUNT(*) FROM FLOTILLA.JOBS"));
+    }
+
+    @Test
+    @Tag("heavy")
+    void withoutMajorityLoginCannotConnectAndStatusNamesMissingNodes() throws Exception {
+        List<String> three = start3();
+        String all = String.join(",", three);
+        value(all, "main", "SA", "first", "SELECT 1");
+        String impatient = url(all, "main") + ";OPERATION_TIMEOUT_MS=3000";
+        try (FlotillaDataSource source = new FlotillaDataSource(impatient, "SA", "first");
+                Connection open = source.getConnection()) {
+            nodes.remove(2).close();
+            nodes.remove(1).close();
+            source.setLoginTimeout(1);
+            assertEquals(
+                    "08001",
+                    assertThrows(SQLException.class, source::getConnection).getSQLState());
+        }
+        SQLException first = assertThrows(SQLException.class, () -> value(impatient, "SA", "first", "SELECT 1"));
+        assertEquals("08001", first.getSQLState(), first.getMessage());
+        for (String login : List.of(
+                ";CERTS=" + certificates.resolve("client-SA"),
+                ";USER=SA;PASSWORD=first;CA=" + certificates.resolve("ca.crt"))) {
+            ClientSecurity security = DatabaseAccess.security("jdbc:flotilla://" + all + "/main" + login, null);
+            String problem;
+            do {
+                problem = NodeReports.ask(three, security).problem();
+            } while (problem == null || problem.startsWith("No node answers"));
+            assertTrue(problem.contains("no majority: only 1 of its 3") && problem.contains(three.get(2)), problem);
         }
     }
 
@@ -375,8 +510,11 @@ class SecureClusterTest {
     }
 
     private String value(String node, String database, String user, String password, String sql) throws SQLException {
-        String url = "jdbc:flotilla://" + node + "/" + database + ";CA=" + certificates.resolve("ca.crt");
-        return value(url, user, password, sql);
+        return value(url(node, database), user, password, sql);
+    }
+
+    private String url(String node, String database) {
+        return "jdbc:flotilla://" + node + "/" + database + ";CA=" + certificates.resolve("ca.crt");
     }
 
     /** Returns the first value of the last result, or null. */

@@ -6,6 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -88,6 +91,36 @@ public final class ClusterKeySpaces {
                     transport.close();
                     scheduler.close();
                 });
+    }
+
+    /**
+     * Waits for a timestamp before a further login to a cluster. The login reads the users, and would wait as long as a statement.
+     *
+     * @param loginTimeoutSeconds 0: 10 seconds
+     */
+    public static void awaitMajority(RegionKeySpace keySpace, int loginTimeoutSeconds) throws SQLException {
+        long timeoutMs = loginTimeoutSeconds > 0 ? loginTimeoutSeconds * 1000L : CONNECT_TIMEOUT_MS;
+        try {
+            if (keySpace.failure() == null) {
+                keySpace.client().placement().timestamp().get(timeoutMs, TimeUnit.MILLISECONDS);
+            }
+        } catch (TimeoutException e) {
+            throw new SQLException(
+                    "The cluster did not answer within " + timeoutMs
+                            + " ms: a login needs a majority of its nodes. './flotilla status' names the missing ones.",
+                    "08001",
+                    90067,
+                    e);
+        } catch (ExecutionException e) {
+            // A key space that was closed meanwhile is opened again.
+            KeySpaceException cause = BlockingCalls.convert(e.getCause());
+            if (cause.kind() == KeySpaceException.Kind.UNAVAILABLE) {
+                throw new SQLException(cause.getMessage(), "08001", 90067, cause);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new SQLException("The thread was interrupted while it waited for the cluster.", "08001", 90067, e);
+        }
     }
 
     /** Other machines can reach a cluster with certificates, or with another address than a loopback address. */

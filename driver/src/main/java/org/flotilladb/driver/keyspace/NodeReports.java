@@ -36,9 +36,14 @@ public final class NodeReports {
      *
      * @param status the status; null if the node did not respond
      * @param failure the reason why the node did not respond; empty if it did
-     * @param isSlow whether the node may still respond
+     * @param kind of the failure; null if the node has responded
      */
-    private record Report(NodeStatusResponse status, String failure, boolean isSlow) {}
+    private record Report(NodeStatusResponse status, String failure, MessageTransport.Failure.Kind kind) {
+        /** A node without a majority cannot check a password, and does not show its status. */
+        boolean runs() {
+            return status != null || kind == MessageTransport.Failure.Kind.LOGIN_UNAVAILABLE;
+        }
+    }
 
     /** The responses by address: first the given nodes, then the nodes that these know. */
     private final Map<String, Report> reports = new LinkedHashMap<>();
@@ -49,7 +54,7 @@ public final class NodeReports {
     public static NodeReports ask(List<String> hosts, ClientSecurity security) {
         NettyThreads threads = new NettyThreads("flotilla-status", 1);
         try (MessageTransport transport =
-                new NettyTransport(threads, new ClientHandshake(), security, threads::close)) {
+                new NettyTransport(threads, new ClientHandshake(), security.forStatus(), threads::close)) {
             NodeReports all = new NodeReports();
             all.add(transport, hosts);
             Set<String> others = new TreeSet<>();
@@ -72,13 +77,12 @@ public final class NodeReports {
             transport.request(address, request, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
                 @Override
                 public void onResponse(Envelope response) {
-                    answer.complete(new Report(response.getStatusResponse(), "", false));
+                    answer.complete(new Report(response.getStatusResponse(), "", null));
                 }
 
                 @Override
                 public void onFailure(MessageTransport.Failure failure) {
-                    boolean isSlow = failure.kind() == MessageTransport.Failure.Kind.TIMED_OUT;
-                    answer.complete(new Report(null, reason(address, failure.message()), isSlow));
+                    answer.complete(new Report(null, reason(address, failure.message()), failure.kind()));
                 }
             });
         }
@@ -123,7 +127,7 @@ public final class NodeReports {
         List<NodeCounter> lines = new ArrayList<>();
         reports.forEach((address, report) -> {
             if (report.status == null) {
-                lines.add(new NodeCounter(address, "unreachable", report.failure));
+                lines.add(new NodeCounter(address, report.runs() ? "no_login" : "unreachable", report.failure));
             } else {
                 lines.addAll(NodeStatusRows.of(address, report.status));
             }
@@ -131,9 +135,11 @@ public final class NodeReports {
         return lines;
     }
 
-    /** Whether no node has responded, but some may only be slow. A statement waits longer for them. */
+    /** Whether no node has responded, but some may only be slow or in an election. A statement waits longer for them. */
     public boolean isUndecided() {
-        return answers().isEmpty() && reports.values().stream().anyMatch(Report::isSlow);
+        return answers().isEmpty()
+                && reports.values().stream()
+                        .anyMatch(report -> report.runs() || report.kind == MessageTransport.Failure.Kind.TIMED_OUT);
     }
 
     /**
@@ -142,16 +148,21 @@ public final class NodeReports {
     public String problem() {
         List<NodeStatusResponse> answers = answers();
         String missing = reports.entrySet().stream()
-                .filter(each -> each.getValue().status == null)
+                .filter(each -> !each.getValue().runs())
                 .map(each -> each.getKey() + " (" + each.getValue().failure + ")")
                 .collect(Collectors.joining(" and "));
-        if (answers.isEmpty()) {
+        long running = reports.values().stream().filter(Report::runs).count();
+        if (running == 0) {
             return "No node answers: " + missing + ". Start the nodes, or correct the addresses.";
         }
         if (answers.stream().anyMatch(status -> status.getStoreId() != 0 && !isCutOff(status))) {
             return null;
         }
-        if (answers.stream().allMatch(status -> status.getStoreId() == 0)) {
+        if (answers.isEmpty() && running * 2 > reports.size()) {
+            return "The cluster has no majority or no leader, so its nodes cannot check a password: start the missing"
+                    + " nodes. With a certificate (--certs) or with all addresses, this command names them.";
+        }
+        if (!answers.isEmpty() && answers.stream().allMatch(status -> status.getStoreId() == 0)) {
             String waitsFor = answers.stream()
                     .map(NodeStatusResponse::getWaitsFor)
                     .filter(text -> !text.isEmpty())
@@ -161,11 +172,11 @@ public final class NodeReports {
                     + ". Start these nodes, or correct the list of peers.";
         }
         int nodes = reports.size();
-        return answers.size() * 2 > nodes
-                ? "The cluster has no leader, although " + answers.size() + " of its " + nodes
+        return running * 2 > nodes
+                ? "The cluster has no leader, although " + running + " of its " + nodes
                         + " nodes answer: look for the reason in their logs."
-                : "The cluster has no majority: only " + answers.size() + " of its " + nodes + " nodes "
-                        + (answers.size() == 1 ? "answers" : "answer") + ", and it serves no statements. Start again "
+                : "The cluster has no majority: only " + running + " of its " + nodes + " nodes "
+                        + (running == 1 ? "answers" : "answer") + ", and it serves no statements. Start again "
                         + missing + ".";
     }
 

@@ -1,17 +1,16 @@
 package org.flotilladb.engine.factory;
 
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.CatalogUsers;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.CatalogRow;
-import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.StoredUser;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.h2.security.SHA256;
@@ -21,11 +20,16 @@ import org.h2.security.SHA256;
  * SQL. Immutable.
  */
 public final class DatabaseUsers {
-    private static final long LOCK_TIMEOUT_MS = 2000;
+    /** The database whose administrators administer the cluster. */
+    public static final String MAIN = DatabaseDirectory.MAIN;
 
-    private final long database;
-    private final byte[] version;
-    private final Map<String, StoredUser> users;
+    /** The user that creates {@link #MAIN} in a cluster with certificates. */
+    public static final String INITIAL_ADMIN = "SA";
+
+    private static final long LOCK_TIMEOUT_MS = 2000;
+    private static final int SECRET_BYTES = 32;
+
+    private final CatalogUsers users;
 
     /** A user of a database. */
     public final class User {
@@ -39,6 +43,12 @@ public final class DatabaseUsers {
             return stored.isAdmin();
         }
 
+        /** Returns how often an earlier user with this name was dropped. */
+        public long drops(KeySpace keySpace) {
+            return new AutonomousTransactions(keySpace)
+                    .read(reader -> CatalogUsers.drops(reader, users.database(), stored.name()));
+        }
+
         /** @param passwordHash see {@link #passwordHash} */
         public boolean hasPassword(byte[] passwordHash) {
             return stored.hasPassword(passwordHash) && !stored.isWithoutPassword();
@@ -48,7 +58,7 @@ public final class DatabaseUsers {
         public String verifier(KeySpace keySpace) {
             KeyTransaction reader = begin(keySpace);
             try {
-                byte[] value = reader.get(CatalogKeys.loginVerifier(database, stored.name()));
+                byte[] value = reader.get(CatalogKeys.loginVerifier(users.database(), stored.name()));
                 int length = stored.hash().length;
                 boolean current = value != null
                         && value.length > length
@@ -66,17 +76,22 @@ public final class DatabaseUsers {
                 byte[] text = verifier.getBytes(StandardCharsets.UTF_8);
                 byte[] value = Arrays.copyOf(stored.hash(), stored.hash().length + text.length);
                 System.arraycopy(text, 0, value, stored.hash().length, text.length);
-                writer.put(CatalogKeys.loginVerifier(database, stored.name()), value);
+                // An administrator must be able to log in on a full disk.
+                writer.makesRoom();
+                writer.put(CatalogKeys.loginVerifier(users.database(), stored.name()), value);
                 writer.commit();
+            } catch (KeySpaceException e) {
+                // Another node may store a verifier at the same time. If not, the next login sends one.
+                if (e.kind() != KeySpaceException.Kind.CONFLICT) {
+                    throw e;
+                }
             } finally {
                 writer.rollback();
             }
         }
     }
 
-    private DatabaseUsers(long database, byte[] version, Map<String, StoredUser> users) {
-        this.database = database;
-        this.version = version;
+    private DatabaseUsers(CatalogUsers users) {
         this.users = users;
     }
 
@@ -88,54 +103,57 @@ public final class DatabaseUsers {
     /**
      * Reads the users of a database.
      *
-     * @param known the result of an earlier call, which is returned if the catalog has not changed; or null
-     * @return null if the database does not exist
+     * @param known the result of an earlier call, which saves reading a catalog that has not changed; or null
+     * @return no users if the database does not exist
      */
     public static DatabaseUsers read(KeySpace keySpace, String name, DatabaseUsers known) {
         KeyTransaction reader = begin(keySpace);
         try {
-            byte[] number = reader.get(CatalogKeys.databaseByName(name));
-            if (number == null) {
-                return null;
-            }
-            long database = StoredNumber.of(number);
-            byte[] version = reader.get(CatalogKeys.catalogVersion(database));
-            if (known != null && known.database == database && Arrays.equals(known.version, version)) {
-                return known;
-            }
-            Map<String, StoredUser> users = new TreeMap<>();
-            byte[] prefix = CatalogKeys.catalogRows(database);
-            KeyCursor rows = reader.scan(prefix, KeyBytes.after(prefix), false, 0);
-            while (rows.next()) {
-                StoredUser user = StoredUser.of(new CatalogRow(rows.value()));
-                if (user != null) {
-                    users.put(user.name(), user);
-                }
-            }
-            return new DatabaseUsers(database, version, users);
+            return new DatabaseUsers(CatalogUsers.read(reader, name, known == null ? CatalogUsers.NONE : known.users));
         } finally {
             reader.rollback();
         }
+    }
+
+    /** Returns the secret that all nodes share for logins. The first call creates it, also on a full disk. */
+    public static byte[] loginSecret(KeySpace keySpace) {
+        byte[][] secret = new byte[1][];
+        new AutonomousTransactions(keySpace).run(transaction -> {
+            secret[0] = transaction.get(CatalogKeys.loginSecret());
+            if (secret[0] == null) {
+                secret[0] = new byte[SECRET_BYTES];
+                new SecureRandom().nextBytes(secret[0]);
+                transaction.makesRoom();
+                transaction.put(CatalogKeys.loginSecret(), secret[0]);
+            }
+            return 0;
+        });
+        return secret[0];
     }
 
     private static KeyTransaction begin(KeySpace keySpace) {
         return keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, LOCK_TIMEOUT_MS));
     }
 
-    /** Returns the user, or null. */
+    /** Returns the user, or null. The accounts of administrators of the cluster have their credentials in {@link #MAIN} only. */
     public User find(String name) {
-        StoredUser user = users.get(name);
-        return user == null ? null : new User(user);
+        StoredUser user = users.byName().get(name);
+        return user == null || user.isOfCluster() ? null : new User(user);
     }
 
     /** Whether the catalog contains a user. It contains none while the first connection creates the database. */
     public boolean isEmpty() {
-        return users.isEmpty();
+        return users.byName().isEmpty();
+    }
+
+    /** The number of the database, which no later database with its name has. */
+    public long number() {
+        return users.database();
     }
 
     /** The prefixes of all keys of the database. */
     public List<byte[]> keyPrefixes() {
-        return CatalogKeys.all(database);
+        return CatalogKeys.all(users.database());
     }
 
     /** The prefix of the keys that map names to databases, which every client reads. */

@@ -49,6 +49,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
+            new Function("FLOTILLA_DROP_DATABASE", AdminFunctions.class, "dropDatabase"),
             new Function("FLOTILLA_SPLIT_REGION", AdminFunctions.class, "splitRegion"),
             new Function("FLOTILLA_TRANSFER_LEADER", AdminFunctions.class, "transferLeader"),
             new Function("FLOTILLA_MOVE_PEER", AdminFunctions.class, "movePeer"),

@@ -1,27 +1,20 @@
 package org.flotilladb.engine.internal;
 
-import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
-import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.session.FlotillaSession;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.TransactionMode;
 
 /** Opens SQL databases, and lists those of a key space. */
 public final class DatabaseOpener {
-    private static final long LOCK_TIMEOUT_MS = 5000;
     private static final String MAX_OPEN_TRANSACTIONS = "65535";
 
     static {
@@ -46,24 +39,10 @@ public final class DatabaseOpener {
     /** The names of all databases of a key space, the oldest first. */
     public static List<String> names(KeySpace keySpace) throws SQLException {
         H2Preloader.await();
-        byte[] prefix = CatalogKeys.databaseNames();
-        byte[] end = prefix.clone();
-        end[end.length - 1]++;
-        KeyTransaction reader =
-                keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, LOCK_TIMEOUT_MS));
         try {
-            TreeMap<Long, String> names = new TreeMap<>();
-            KeyCursor cursor = reader.scan(prefix, end, false, 0);
-            while (cursor.next()) {
-                byte[] key = cursor.key();
-                String name = new String(key, prefix.length, key.length - prefix.length, StandardCharsets.UTF_8);
-                names.put(StoredNumber.of(cursor.value()), name);
-            }
-            return new ArrayList<>(names.values());
+            return new DatabaseDirectory(keySpace).names();
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
-        } finally {
-            reader.rollback();
         }
     }
 

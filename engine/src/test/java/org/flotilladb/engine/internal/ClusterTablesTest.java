@@ -122,6 +122,7 @@ class ClusterTablesTest {
         }
         assertEquals(
                 List.of(
+                        "DATABASES SYSTEM TABLE",
                         "JOBS SYSTEM TABLE",
                         "OPERATORS SYSTEM TABLE",
                         "PLACEMENT SYSTEM TABLE",

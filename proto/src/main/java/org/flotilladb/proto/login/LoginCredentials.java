@@ -18,8 +18,12 @@ public final class LoginCredentials {
     private final String user;
     private final String password;
     private final byte[] passwordHash;
+    private final boolean isForStatus;
     /** The last salted password, with its salt and iterations. All nodes use the same. */
     private Salted last;
+
+    /** Of the last login with the password; empty before. */
+    private volatile ByteString ticket = ByteString.EMPTY;
 
     private record Salted(byte[] salt, int iterations, byte[] password) {}
 
@@ -30,10 +34,20 @@ public final class LoginCredentials {
      * @param passwordHash H2's hash of the user name and the password, for users whose verifier is not stored yet
      */
     public LoginCredentials(String database, String user, String password, byte[] passwordHash) {
+        this(database, user, password, passwordHash, false);
+    }
+
+    private LoginCredentials(String database, String user, String password, byte[] passwordHash, boolean isForStatus) {
+        this.isForStatus = isForStatus;
         this.database = database;
         this.user = user;
         this.password = password == null || password.isEmpty() ? null : password;
         this.passwordHash = passwordHash.clone();
+    }
+
+    /** Returns the same credentials for connections that only ask for the status of nodes. */
+    public LoginCredentials forStatus() {
+        return new LoginCredentials(database, user, password, passwordHash, true);
     }
 
     /** Starts the login of one connection. */
@@ -57,14 +71,19 @@ public final class LoginCredentials {
     /** The login of one connection. Used by the event loop of the connection. */
     public final class Dialog {
         private final ScramClient scram = new ScramClient(user, nonce());
-        private boolean sentHash;
+        /** Whether the node has no SCRAM message to prove itself with, because the last step was a ticket or a hash. */
+        private boolean needsNoSignature;
 
         private Dialog() {}
 
         /** Returns the first step. */
         public Login first() {
             Login.Builder step = Login.newBuilder().setDatabase(database).setUser(user);
-            return (password == null ? step : step.setScram(scram.firstMessage())).build();
+            if (password != null) {
+                step.setScram(scram.firstMessage()).setTicket(ticket);
+            }
+            needsNoSignature = !step.getTicket().isEmpty();
+            return step.setForStatus(isForStatus).build();
         }
 
         /** Returns the answer to a step of the node; null if the node has sent a step that is not valid. */
@@ -72,8 +91,8 @@ public final class LoginCredentials {
             if (password == null) {
                 return null;
             }
+            needsNoSignature = step.getWantsPasswordHash();
             if (step.getWantsPasswordHash()) {
-                sentHash = true;
                 byte[] salt = new byte[ScramVerifier.SALT_BYTES];
                 RANDOM.nextBytes(salt);
                 return Login.newBuilder()
@@ -87,7 +106,12 @@ public final class LoginCredentials {
 
         /** Whether the last step of the node shows that it knows the user. A certificate proves this by itself. */
         public boolean accepts(Login last) {
-            return last.getComplete() && (password == null || sentHash || scram.isAuthentic(last.getScram()));
+            boolean accepts =
+                    last.getComplete() && (password == null || needsNoSignature || scram.isAuthentic(last.getScram()));
+            if (accepts && !last.getTicket().isEmpty()) {
+                ticket = last.getTicket();
+            }
+            return accepts;
         }
     }
 }

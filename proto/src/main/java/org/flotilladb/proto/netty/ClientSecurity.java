@@ -15,6 +15,11 @@ public record ClientSecurity(TlsCertificates certificates, LoginCredentials cred
 
     private static final LoginCredentials CERTIFICATE_ONLY = new LoginCredentials("", "", null, new byte[0]);
 
+    /** For connections that only ask for the status of nodes, which must work without a majority. */
+    public ClientSecurity forStatus() {
+        return credentials == null ? this : new ClientSecurity(certificates, credentials.forStatus());
+    }
+
     /** Starts the login of a connection; null if connections need none. */
     LoginCredentials.Dialog beginLogin() {
         return certificates == null ? null : (credentials == null ? CERTIFICATE_ONLY : credentials).begin();

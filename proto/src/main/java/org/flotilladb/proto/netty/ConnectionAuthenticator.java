@@ -28,7 +28,7 @@ public interface ConnectionAuthenticator {
     /**
      * The outcome of one step.
      *
-     * @param reply the next step of the server; null after a rejection
+     * @param reply the next step of the server
      * @param rejectionReason null unless the login has failed
      * @param rights what the other side may do; null unless the login is complete
      */
@@ -38,7 +38,13 @@ public interface ConnectionAuthenticator {
         }
 
         public static Outcome rejected(String reason) {
-            return new Outcome(null, reason, null);
+            return new Outcome(Login.newBuilder().setRejected(true).build(), reason, null);
+        }
+
+        /** The credentials may be right, and a later attempt may succeed. */
+        public static Outcome unavailable(String reason) {
+            return new Outcome(
+                    Login.newBuilder().setRejected(true).setUnavailable(true).build(), reason, null);
         }
 
         public static Outcome accepted(Login reply, AccessRights rights) {

@@ -29,7 +29,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
-import org.flotilladb.proto.Login;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
@@ -375,7 +374,7 @@ public final class NettyServer implements AutoCloseable {
                         context,
                         Handshake.newBuilder()
                                 .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
-                                .setLogin(Login.newBuilder().setRejected(true))
+                                .setLogin(outcome.reply())
                                 .setRefused(outcome.rejectionReason()));
             } else if (outcome.rights() == null) {
                 // The other side is still unknown, so it learns nothing about the cluster.

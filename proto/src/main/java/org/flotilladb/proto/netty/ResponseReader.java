@@ -123,7 +123,8 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     private boolean continueLogin(ChannelHandlerContext context, Handshake remote) throws ProtocolException {
         Login step = remote.getLogin();
         if (step.getRejected()) {
-            close(context, new Failure(Failure.Kind.NOT_AUTHENTICATED, remote.getRefused()));
+            Failure.Kind kind = step.getUnavailable() ? Failure.Kind.LOGIN_UNAVAILABLE : Failure.Kind.NOT_AUTHENTICATED;
+            close(context, new Failure(kind, remote.getRefused()));
             return false;
         }
         if (step.getComplete()) {

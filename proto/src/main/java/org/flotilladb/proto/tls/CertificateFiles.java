@@ -1,7 +1,13 @@
 package org.flotilladb.proto.tls;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +65,25 @@ public record CertificateFiles(Path authority, Path certificate, Path key) {
                 checked(directory.resolve(AUTHORITY)),
                 checked(directory.resolve(name + ".crt")),
                 checked(directory.resolve(name + ".key")));
+    }
+
+    /** A text that changes with the content of the files, and when the certificate expires. */
+    public String fingerprint(Instant now) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            for (Path file : certificate == null ? List.of(authority) : List.of(authority, certificate, key)) {
+                digest.update(Files.readAllBytes(file));
+            }
+            boolean hasExpired = certificate != null
+                    && LoadedCertificates.certificates(certificate)
+                            .get(0)
+                            .getNotAfter()
+                            .toInstant()
+                            .isBefore(now);
+            return HexFormat.of().formatHex(digest.digest()) + (hasExpired ? " expired" : "");
+        } catch (IOException | NoSuchAlgorithmException e) {
+            throw new CertificateException("The certificates beside " + authority + " cannot be read: " + e, e);
+        }
     }
 
     private static Path checked(Path file) {

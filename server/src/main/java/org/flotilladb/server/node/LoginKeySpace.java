@@ -8,7 +8,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 /** The key space from which a node reads the users at a login. It is opened by the first login. Safe for use by many threads. */
 final class LoginKeySpace implements Supplier<KeySpace>, AutoCloseable {
     /** Shorter than the time that a client waits for its handshake. */
-    private static final long TIMEOUT_MS = 3000;
+    private static final long TIMEOUT_MS = 2000;
 
     private final ServerNode node;
     private final String address;

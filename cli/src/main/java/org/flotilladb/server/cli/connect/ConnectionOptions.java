@@ -145,6 +145,19 @@ public final class ConnectionOptions {
         });
     }
 
+    /** Returns the names of the databases of a cluster, the oldest first. It opens none of them. */
+    public List<String> databases(String command, String given) throws SQLException {
+        if (NodeAddresses.hosts(command, given).isEmpty()) {
+            throw new UsageException(
+                    "only a cluster has several databases: use HOST:PORT of a node, not '" + given + "'");
+        }
+        return NoMajorityException.unless(command, given, () -> security(command, given), () -> {
+            try (KeySpace cluster = cluster(command, given)) {
+                return SqlDatabases.names(cluster);
+            }
+        });
+    }
+
     /** Returns the URL of the existing database; null for a cluster without a database. */
     private String existing(String command, String given) throws SQLException {
         if (NodeAddresses.isUrl(given)) {

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -58,6 +59,27 @@ public final class AdminFunctions {
 
     private static Long operator(long id) {
         return id == 0 ? null : id;
+    }
+
+    /** {@code CALL FLOTILLA_DROP_DATABASE(name)}: drops a database with all its data and users. */
+    public static void dropDatabase(Connection connection, String name) throws SQLException {
+        on(connection, keySpace -> {
+            SessionLocal session =
+                    (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+            String own = CatalogMirror.of(session).owner().name();
+            if (DatabaseDirectory.MAIN.equals(name)) {
+                throw SqlErrorConverter.invalid("The database main cannot be dropped, because its users administer the"
+                        + " cluster: run DROP ALL OBJECTS there.");
+            }
+            if (!own.equals(DatabaseDirectory.MAIN) && !own.equals(name)) {
+                throw SqlErrorConverter.invalid("A connection to the database " + own
+                        + " cannot drop another one: connect to the database main.");
+            }
+            if (name == null || !new DatabaseDirectory(keySpace).drop(name)) {
+                throw SqlErrorConverter.invalid("There is no database " + name + ": FLOTILLA.DATABASES lists them.");
+            }
+            return null;
+        });
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.ClusterAdmin.OperatorLine;
@@ -33,8 +34,8 @@ import org.h2.value.ValueNull;
 import org.h2.value.ValueVarchar;
 
 /**
- * The tables {@code STORES}, {@code REGIONS}, {@code OPERATORS}, {@code PLACEMENT} and {@code JOBS}, which show the cluster to
- * administrators. Safe for many threads.
+ * The tables {@code STORES}, {@code REGIONS}, {@code OPERATORS}, {@code PLACEMENT}, {@code DATABASES} and {@code JOBS}, which show the
+ * cluster to administrators. Safe for many threads.
  */
 public final class ClusterTables {
     private static final TypeInfo TEXT = TypeInfo.TYPE_VARCHAR;
@@ -113,6 +114,12 @@ public final class ClusterTables {
                         .iterator(),
                 column("SETTING_NAME", TEXT),
                 column("SETTING_VALUE", TEXT));
+        add(
+                "DATABASES",
+                FEW,
+                session -> new DatabaseDirectory(CatalogMirror.of(session).keySpace())
+                        .names().stream().map(name -> new Value[] {text(name)}).iterator(),
+                column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
     }
 

@@ -33,7 +33,12 @@ final class CatalogCopy {
 
     CatalogCopy(long database, KeyTransaction reader) {
         this.database = database;
-        for (byte[] prefix : List.of(CatalogKeys.metadata(0), CatalogKeys.metadata(database))) {
+        // The nodes let the users of a database read only these of the keys for all databases.
+        byte[] allowsJava = reader.get(CatalogKeys.allowsJava());
+        if (allowsJava != null) {
+            keys.put(CatalogKeys.allowsJava(), allowsJava);
+        }
+        for (byte[] prefix : List.of(CatalogKeys.databaseNames(), CatalogKeys.metadata(database))) {
             KeyCursor cursor = reader.scan(prefix, KeyBytes.after(prefix), false, 0);
             while (cursor.next()) {
                 keys.put(cursor.key(), cursor.value());
@@ -53,7 +58,7 @@ final class CatalogCopy {
         return keys.subMap(prefix, true, KeyBytes.after(prefix), false);
     }
 
-    /** Returns the name of an administrator. Skips names that need Unicode escapes. */
+    /** Returns the name of an administrator. */
     Optional<String> administrator() {
         return withPrefix(CatalogKeys.catalogRows(database)).values().stream()
                 .map(value -> StoredUser.of(new CatalogRow(value)))

@@ -69,8 +69,8 @@ final class DryRun implements AutoCloseable {
         try {
             database.lobs().cleaner().close();
             String user = state.statement.user();
-            this.session = database.connectAuthenticated(
-                    undoes ? catalog.administrator().orElse(user) : user, Map.of());
+            this.session =
+                    database.connectToAccount(undoes ? catalog.administrator().orElse(user) : user);
             if (!undoes) {
                 state.statement.applyTo(h2());
             }

@@ -17,8 +17,9 @@ final class CatalogSummary {
     void add(byte[] catalogRow) {
         CatalogRow row = new CatalogRow(catalogRow);
         if (row.type() == DbObject.USER) {
-            users++;
             StoredUser user = StoredUser.of(row);
+            // The logins of further administrators of the cluster create their accounts.
+            users += users > 0 && user != null && user.isOfCluster() ? 0 : 1;
             if (user != null && user.isAdmin()) {
                 administrators.add(user);
             }

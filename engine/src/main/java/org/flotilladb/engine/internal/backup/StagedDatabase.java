@@ -1,20 +1,21 @@
 package org.flotilladb.engine.internal.backup;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.CatalogUsers;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.security.SHA256;
 
 /**
  * A database that a restore is writing. It has a new number and no name, so no client can open it. The key {@link CatalogKeys#restore}
@@ -84,7 +85,7 @@ public final class StagedDatabase {
                 checkCurrent(transaction);
                 long empty = checkEmpty(transaction, target);
                 if (empty != 0) {
-                    retire(transaction, empty);
+                    DatabaseDirectory.remove(transaction, empty);
                 }
                 transaction.changesCatalog();
                 transaction.put(name, StoredNumber.toBytes(number));
@@ -132,7 +133,9 @@ public final class StagedDatabase {
                     + " nothing: choose another name or directory, or run DROP ALL OBJECTS there first.");
         }
         // The nodes of a protected cluster accept these writes only from its administrators.
-        if (!target.keySpace().isProtected() && !catalog.acceptsAdministrator(target.user(), target.password())) {
+        if (!target.keySpace().isProtected()
+                && !catalog.acceptsAdministrator(target.user(), target.password())
+                && !administersCluster(transaction, target)) {
             throw new KeySpaceException(
                     Kind.NOT_AUTHENTICATED,
                     "The empty database " + target.database()
@@ -141,22 +144,12 @@ public final class StagedDatabase {
         return existing;
     }
 
-    /**
-     * Closes the empty database for the processes that have it open. Each DDL statement writes the version of the catalog too, so it either
-     * commits before the check of the catalog or fails.
-     */
-    private static void retire(KeyTransaction transaction, long empty) {
-        List<byte[]> keys = new ArrayList<>();
-        for (KeyCursor metadata = scan(transaction, CatalogKeys.metadata(empty)); metadata.next(); ) {
-            keys.add(metadata.key());
-        }
-        keys.forEach(transaction::delete);
-        transaction.put(CatalogKeys.catalogVersion(empty), StoredNumber.toBytes(FlotillaDatabase.REPLACED_VERSION));
-        for (byte[] prefix : List.of(CatalogKeys.tables(empty), CatalogKeys.lobs(empty))) {
-            if (scan(transaction, prefix).next()) {
-                KeyRangeRemoval.dropRange(transaction, prefix);
-            }
-        }
+    private static boolean administersCluster(KeyTransaction transaction, RestoreTarget target) {
+        return CatalogUsers.read(transaction, DatabaseDirectory.MAIN, CatalogUsers.NONE)
+                .isAdministrator(
+                        target.user(),
+                        SHA256.getKeyPasswordHash(
+                                target.user(), target.password().toCharArray()));
     }
 
     private static KeyCursor scan(KeyTransaction transaction, byte[] prefix) {

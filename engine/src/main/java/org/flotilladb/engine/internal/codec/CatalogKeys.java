@@ -53,6 +53,16 @@ public final class CatalogKeys {
         return new KeyBytes().add(META).add(0).add('j').toBytes();
     }
 
+    /** The key of the number of a dropped database with this name, until its keys are removed. */
+    public static byte[] droppedDatabase(String name) {
+        return meta(0, 'x').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
+    }
+
+    /** The key of the secret that the nodes use at logins. Only administrators of the cluster can read it. */
+    public static byte[] loginSecret() {
+        return meta(0, 's').toBytes();
+    }
+
     private static KeyBytes meta(long database, char marker) {
         return new KeyBytes().add(META).addNumber(database).add(marker);
     }
@@ -170,6 +180,11 @@ public final class CatalogKeys {
     /** The key of the SCRAM verifier with which servers check the password of a user. */
     public static byte[] loginVerifier(long database, String user) {
         return meta(database, 'u').addAll(user.getBytes(StandardCharsets.UTF_8)).toBytes();
+    }
+
+    /** The key that counts how often a user with this name was dropped. It distinguishes the user from an earlier one. */
+    public static byte[] userDrops(long database, String user) {
+        return meta(database, 'd').addAll(user.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
     /** The prefixes of all keys of a database. */

@@ -1,60 +1,40 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.HexFormat;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Database;
 import org.h2.engine.User;
+import org.h2.message.DbException;
 import org.h2.security.auth.AuthenticationInfo;
 import org.h2.security.auth.Authenticator;
-import org.h2.util.MathUtils;
 
 /**
- * Opens sessions for users without a password, after the cluster has verified their certificates. Uses H2's interface
- * for external authentication. Stateless.
+ * Opens H2's sessions without a password. A connection proves its credentials once, and needs a new session of H2 for each mirror. Uses
+ * H2's interface for external authentication. Stateless.
  */
 public final class AuthenticatedUsers implements Authenticator {
-    /** Takes the place of the password hash of such a user. */
-    public static final String HASH = "authenticated by the cluster";
+    /** The setting of H2 that selects this authenticator. */
+    public static final String SETTING = ";AUTHREALM=FLOTILLA";
 
-    private static final String REALM = "FLOTILLA";
-    /** The common name in the certificates of nodes, which is no user. */
-    private static final String NODE = "NODE";
-
-    private static final int HASH_BYTES = 32;
-
-    /** Lets the users of a database log in this way. */
+    /** Lets the users of a database log in this way, also after {@code SET AUTHENTICATOR}. */
     public static void enable(Database database) {
-        if (database.getAuthenticator() == null) {
+        if (!(database.getAuthenticator() instanceof AuthenticatedUsers)) {
             database.setAuthenticator(new AuthenticatedUsers());
         }
     }
 
-    /** The setting of H2 that selects this authenticator. */
-    public static String setting() {
-        return ";AUTHREALM=" + REALM;
-    }
-
-    /** A password hash that no password has. The first user of a new database keeps it until it sets a password. */
-    public static String randomHash() {
-        return HexFormat.of().formatHex(MathUtils.secureRandomBytes(HASH_BYTES));
+    /** The SQLState makes a pool replace the connection. */
+    public static DbException dropped(String user) {
+        return SqlErrorConverter.convert(new KeySpaceException(
+                KeySpaceException.Kind.CLOSED, "The user " + user + " was dropped: open another connection."));
     }
 
     @Override
     public User authenticate(AuthenticationInfo info, Database database) {
-        if (!REALM.equals(info.getRealm())) {
-            return null;
-        }
         User user = database.findUser(info.getUserName());
-        return user == null && info.getUserName().equals(NODE) ? anyAdmin(database) : user;
-    }
-
-    /** Commands with the certificate of a node have all rights. */
-    private static User anyAdmin(Database database) {
-        return database.getAllUsersAndRoles().stream()
-                .filter(User.class::isInstance)
-                .map(User.class::cast)
-                .filter(User::isAdmin)
-                .findFirst()
-                .orElse(null);
+        if (user == null) {
+            throw dropped(info.getUserName());
+        }
+        return user;
     }
 
     @Override

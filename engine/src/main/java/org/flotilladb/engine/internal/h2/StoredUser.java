@@ -1,10 +1,12 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
+import org.h2.util.MathUtils;
 import org.h2.util.StringUtils;
 import org.h2.util.Utils;
 
@@ -16,8 +18,11 @@ import org.h2.util.Utils;
  */
 public record StoredUser(String name, byte[] salt, byte[] hash, boolean isAdmin) {
     private static final Pattern TEXT = Pattern.compile(
-            "USER IF NOT EXISTS \"((?:[^\"]|\"\")*)\".* SALT '([0-9a-f]*)' HASH '([0-9a-f]*)'( ADMIN)?$",
+            "USER IF NOT EXISTS (U&)?\"((?:[^\"]|\"\")*)\".* SALT '([0-9a-f]*)' HASH '([0-9a-f]*)'( ADMIN)?$",
             Pattern.DOTALL);
+
+    /** The beginning of a salt that marks an account of an administrator of the cluster. H2's own salts have 8 bytes. */
+    private static final String CLUSTER_MARK = "cluster:";
 
     /** Returns the user that a row of the catalog defines, or null. */
     public static StoredUser of(CatalogRow row) {
@@ -31,13 +36,32 @@ public record StoredUser(String name, byte[] salt, byte[] hash, boolean isAdmin)
      */
     public static StoredUser parse(String sql) {
         Matcher user = TEXT.matcher(sql);
-        return user.find()
-                ? new StoredUser(
-                        user.group(1).replace("\"\"", "\""),
-                        StringUtils.convertHexToBytes(user.group(2)),
-                        StringUtils.convertHexToBytes(user.group(3)),
-                        user.group(4) != null)
-                : null;
+        if (!user.find()) {
+            return null;
+        }
+        String name = user.group(2).replace("\"\"", "\"");
+        return new StoredUser(
+                user.group(1) == null ? name : StringUtils.decodeUnicodeStringSQL(name, '\\'),
+                StringUtils.convertHexToBytes(user.group(3)),
+                StringUtils.convertHexToBytes(user.group(4)),
+                user.group(5) != null);
+    }
+
+    /**
+     * Whether this is the account under which an administrator of the database main works in another database. The mark is in the salt, so
+     * it survives a backup and ends when the account receives a password of its own.
+     */
+    public boolean isOfCluster() {
+        return salt.length > CLUSTER_MARK.length()
+                && new String(salt, StandardCharsets.ISO_8859_1).startsWith(CLUSTER_MARK);
+    }
+
+    /** Returns the clause {@code SALT ... HASH ...} for an account that {@link #isOfCluster}. */
+    public static String clusterPassword(byte[] passwordHash) {
+        byte[] salt = MathUtils.secureRandomBytes(2 * CLUSTER_MARK.length());
+        System.arraycopy(CLUSTER_MARK.getBytes(StandardCharsets.ISO_8859_1), 0, salt, 0, CLUSTER_MARK.length());
+        return "SALT '" + StringUtils.convertBytesToHex(salt) + "' HASH '"
+                + StringUtils.convertBytesToHex(SHA256.getHashWithSalt(passwordHash, salt)) + "'";
     }
 
     /** @param passwordHash H2's hash of the user name and the password */

@@ -60,15 +60,14 @@ public final class CatalogMirror extends MirrorContext {
      *
      * @param unusedValues the sequence values that older mirrors of this process have not used
      */
-    static CatalogMirror open(
-            FlotillaDatabase owner, String user, String passwordHash, Map<Integer, SequenceBlock> unusedValues)
+    static CatalogMirror open(FlotillaDatabase owner, SessionUser user, Map<Integer, SequenceBlock> unusedValues)
             throws SQLException {
         CatalogMirror mirror = new CatalogMirror(owner, "flotilla-" + NAMES.incrementAndGet() + "/" + owner.name());
         mirror.catalogVersion().read();
         owner.checkNotReplaced(mirror.catalogVersion().number());
         BY_NAME.put(mirror.h2Name, mirror);
         try {
-            mirror.keeper = mirror.connect(user, passwordHash, Map.of());
+            mirror.keeper = mirror.connect(user, Map.of());
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
             InvalidViews.nameColumns(mirror.database());
@@ -100,7 +99,6 @@ public final class CatalogMirror extends MirrorContext {
             throw new IllegalStateException("database " + database.getName() + " is not a mirror of the catalog");
         }
         mirror.setDatabase(database);
-        AuthenticatedUsers.enable(database);
         return mirror;
     }
 
@@ -111,8 +109,7 @@ public final class CatalogMirror extends MirrorContext {
     }
 
     /** Opens a session of H2. */
-    public JdbcConnection connect(String user, String passwordHash, Map<String, String> sessionSettings)
-            throws SQLException {
+    public JdbcConnection connect(SessionUser user, Map<String, String> sessionSettings) throws SQLException {
         StringBuilder url = new StringBuilder("jdbc:h2:mem:").append(h2Name);
         url.append(";DEFAULT_TABLE_ENGINE=").append(TABLE_ENGINE);
         // The driver closes databases before the JVM exits.
@@ -123,19 +120,13 @@ public final class CatalogMirror extends MirrorContext {
                 append(url, key, value);
             }
         });
-        if (passwordHash != null) {
-            url.append(";PASSWORD_HASH=TRUE");
-        }
+        url.append(AuthenticatedUsers.SETTING).append(";PASSWORD_HASH=TRUE");
         if (complete()) {
             // H2 must not create an empty database in place of a closed one.
             url.append(";IFEXISTS=TRUE");
+            AuthenticatedUsers.enable(database());
         }
-        String hash = passwordHash == null ? "" : passwordHash;
-        if (hash.equals(AuthenticatedUsers.HASH)) {
-            url.append(AuthenticatedUsers.setting());
-            hash = AuthenticatedUsers.randomHash();
-        }
-        return new JdbcConnection(url.toString(), new Properties(), user, hash, false);
+        return new JdbcConnection(url.toString(), new Properties(), user.account(), user.firstPasswordHash(), false);
     }
 
     private static void append(StringBuilder url, String key, String value) {

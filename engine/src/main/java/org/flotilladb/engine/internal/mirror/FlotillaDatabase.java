@@ -11,12 +11,12 @@ import java.util.function.Predicate;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
-import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.LobStorage;
@@ -30,7 +30,6 @@ import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 import org.h2.engine.Setting;
 import org.h2.message.DbException;
-import org.h2.security.SHA256;
 import org.h2.util.StringUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,16 +39,12 @@ import org.slf4j.LoggerFactory;
  * the catalog, which all sessions use unless a DDL statement needs a private one. Safe for many threads.
  */
 public final class FlotillaDatabase implements SqlDatabase {
-    /** The last version of the catalog of an empty database, after a restore has given its name to another one. */
-    public static final long REPLACED_VERSION = Long.MAX_VALUE;
-
     private static final Logger LOG = LoggerFactory.getLogger(FlotillaDatabase.class);
     private static final int MAX_OPEN_ATTEMPTS = 50;
 
     /** Opens a session of a user. */
     public interface SessionFactory {
-        SqlSession open(FlotillaDatabase database, String user, String passwordHash, Map<String, String> settings)
-                throws SQLException;
+        SqlSession open(FlotillaDatabase database, SessionUser user, Map<String, String> settings) throws SQLException;
     }
 
     private final AutonomousTransactions transactions;
@@ -58,6 +53,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final SessionFactory sessionFactory;
     private final long id;
     private final TableStatistics statistics = new TableStatistics(this);
+    private final DatabaseLogins logins = new DatabaseLogins(this);
     private final TableResources tableResources;
     private final FeatureGuard guard;
     private final LobStorage lobs;
@@ -140,13 +136,18 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     /** Called before a mirror loads this version of the catalog. */
     void checkNotReplaced(long version) throws SQLException {
-        if (version == REPLACED_VERSION) {
-            replaced = true;
-            throw new SQLException(
-                    "A restore has replaced the database " + name + ": open another connection.",
-                    "08003",
-                    ErrorCode.DATABASE_IS_CLOSED);
+        if (version == DatabaseDirectory.LAST_VERSION) {
+            throw replaced();
         }
+    }
+
+    /** Notes that the name no longer belongs to this database, and returns the error for its sessions. */
+    SQLException replaced() {
+        replaced = true;
+        return new SQLException(
+                "The database " + name + " was dropped, or a restore has replaced it: open another connection.",
+                "08003",
+                ErrorCode.DATABASE_IS_CLOSED);
     }
 
     @Override
@@ -227,21 +228,22 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     @Override
     public SqlSession connect(String user, char[] password, Map<String, String> sessionSettings) throws SQLException {
-        String upper = StringUtils.toUpperEnglish(user == null ? "" : user);
-        String hash = password == null || (password.length == 0 && upper.isEmpty())
-                ? null
-                : StringUtils.convertBytesToHex(SHA256.getKeyPasswordHash(upper, password.clone()));
-        return open(upper, hash, sessionSettings);
+        return logIn(user == null ? "" : user, password == null ? new char[0] : password, sessionSettings);
     }
 
     @Override
     public SqlSession connectAuthenticated(String user, Map<String, String> sessionSettings) throws SQLException {
-        return open(StringUtils.toUpperEnglish(user), AuthenticatedUsers.HASH, sessionSettings);
+        return logIn(user, null, sessionSettings);
     }
 
-    private SqlSession open(String user, String hash, Map<String, String> sessionSettings) throws SQLException {
+    /** Opens a session for the job of a user. */
+    public SqlSession connectToAccount(String account) throws SQLException {
+        return openSession(logins.resume(account), Map.of());
+    }
+
+    private SqlSession logIn(String user, char[] password, Map<String, String> sessionSettings) throws SQLException {
         try {
-            return sessionFactory.open(this, user, hash, new TreeMap<>(sessionSettings));
+            return openSession(logins.admit(StringUtils.toUpperEnglish(user), password), sessionSettings);
         } catch (DbException e) {
             throw e.getSQLException();
         } catch (KeySpaceException e) {
@@ -249,12 +251,21 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
     }
 
+    SqlSession openSession(SessionUser user, Map<String, String> sessionSettings) throws SQLException {
+        return sessionFactory.open(this, user, new TreeMap<>(sessionSettings));
+    }
+
+    /** Called before a session moves to another mirror. */
+    public void checkNotDropped(SessionUser user) throws SQLException {
+        logins.checkNotDropped(user);
+    }
+
     /**
      * Returns the shared mirror. Replaces it first if it is retired.
      *
      * @param from the mirror at whose gate the caller's statement has passed, or null
      */
-    public CatalogMirror mirror(String user, String passwordHash, CatalogMirror from) throws SQLException {
+    public CatalogMirror mirror(SessionUser user, CatalogMirror from) throws SQLException {
         CatalogMirror known = mirror;
         if (known != null && known.closedByH2()) {
             known.retire();
@@ -271,12 +282,10 @@ public final class FlotillaDatabase implements SqlDatabase {
                 if (known != null && known.complete()) {
                     unusedValues.putAll(known.sequences().takeUnused(known == from ? 1 : 0));
                 }
-                CatalogMirror newest = known == null
-                        ? openFirstMirror(user, passwordHash)
-                        : openMirror(user, passwordHash, unusedValues);
+                CatalogMirror newest = known == null ? openFirstMirror(user) : openMirror(user, unusedValues);
                 if (known == null && keySpace().isOfThisProcess() && IndexRebuild.runIfNeeded(newest)) {
                     newest.close();
-                    newest = openMirror(user, passwordHash, unusedValues);
+                    newest = openMirror(user, unusedValues);
                 }
                 unusedValues.clear();
                 if (known != null) {
@@ -297,8 +306,8 @@ public final class FlotillaDatabase implements SqlDatabase {
      * Opens a mirror with the settings of the URL. Adds those of the database only if some definitions need them and none
      * suffers, so a URL that loads everything keeps its meaning.
      */
-    private CatalogMirror openFirstMirror(String user, String passwordHash) throws SQLException {
-        CatalogMirror first = openMirror(user, passwordHash, Map.of());
+    private CatalogMirror openFirstMirror(SessionUser user) throws SQLException {
+        CatalogMirror first = openMirror(user, Map.of());
         for (RecordedSettings recorded : List.of(recordedSettings, RecordedSettings.LOWER_CASE)) {
             Map<String, String> before = settings;
             Set<Integer> misfits = first.catalog().misfits();
@@ -308,7 +317,7 @@ public final class FlotillaDatabase implements SqlDatabase {
             settings = recorded.completing(before);
             CatalogMirror discarded = first;
             try {
-                CatalogMirror other = openMirror(user, passwordHash, Map.of());
+                CatalogMirror other = openMirror(user, Map.of());
                 Set<Integer> left = other.catalog().misfits();
                 if (left.size() < misfits.size() && misfits.containsAll(left)) {
                     first = other;
@@ -349,19 +358,19 @@ public final class FlotillaDatabase implements SqlDatabase {
      * Returns a shared mirror of this version of the catalog. The caller has locked the catalog, so the version cannot
      * change.
      */
-    public CatalogMirror mirrorAt(long version, String user, String passwordHash) throws SQLException {
-        CatalogMirror known = mirror(user, passwordHash, null);
+    public CatalogMirror mirrorAt(long version, SessionUser user) throws SQLException {
+        CatalogMirror known = mirror(user, null);
         if (known.version() == version) {
             return known;
         }
         known.retire();
-        return mirror(user, passwordHash, null);
+        return mirror(user, null);
     }
 
     /** Opens a mirror for one DDL statement. Other sessions do not use it before it is {@link #publish published}. */
-    public CatalogMirror openPrivate(String user, String passwordHash) throws SQLException {
-        CatalogMirror known = mirror(user, passwordHash, null);
-        CatalogMirror own = openMirror(user, passwordHash, Map.of());
+    public CatalogMirror openPrivate(SessionUser user) throws SQLException {
+        CatalogMirror known = mirror(user, null);
+        CatalogMirror own = openMirror(user, Map.of());
         DatabaseSettings.copy(known, own);
         return own;
     }
@@ -416,8 +425,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     /**
      * Opens a mirror. Tries again if another process changes the catalog, or creates the database, at the same time.
      */
-    private CatalogMirror openMirror(String user, String passwordHash, Map<Integer, SequenceBlock> values)
-            throws SQLException {
+    private CatalogMirror openMirror(SessionUser user, Map<Integer, SequenceBlock> values) throws SQLException {
         statistics.load();
         jobs.lookForSchemaChanges();
         Predicate<Exception> isTemporary = ConflictBackoff.after(
@@ -425,8 +433,7 @@ public final class FlotillaDatabase implements SqlDatabase {
                 KeySpaceException.Kind.STALE_SCHEMA,
                 KeySpaceException.Kind.LOCK_TIMEOUT);
         try {
-            return ConflictBackoff.repeat(
-                    MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, passwordHash, values));
+            return ConflictBackoff.repeat(MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, values));
         } catch (SQLException e) {
             throw SqlErrorConverter.surfaced(e);
         }

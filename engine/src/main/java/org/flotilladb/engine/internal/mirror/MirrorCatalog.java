@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.definition.CatalogChange;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.DefinitionLoader;
@@ -20,6 +21,7 @@ import org.flotilladb.engine.internal.definition.DefinitionSet;
 import org.flotilladb.engine.internal.definition.DuplicateNames;
 import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.ConnectionInfo;
@@ -132,6 +134,7 @@ public final class MirrorCatalog {
                 unloaded.put(definition.id(), standIns.add(definition, reason));
             }
         });
+        AuthenticatedUsers.enable(database);
     }
 
     private DefinitionLoader newLoader(Database database) {
@@ -181,6 +184,7 @@ public final class MirrorCatalog {
                     && (next == null || !next.sql().equals(standIn.definition().sql()))) {
                 unloaded.remove(id);
             }
+            countDroppedUser(transaction, definitions.get(id), next);
             change.set(id, next);
         }
         touchedIds.clear();
@@ -204,6 +208,16 @@ public final class MirrorCatalog {
         }
         if (hasOrphans || !rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
             mirror.retire();
+        }
+    }
+
+    private void countDroppedUser(KeyTransaction transaction, Definition before, Definition next) {
+        if (before != null
+                && before.type() == DbObject.USER
+                && (next == null || !before.name().equals(next.name()))) {
+            byte[] key =
+                    CatalogKeys.userDrops(mirror.databaseId(), before.name().name());
+            transaction.put(key, StoredNumber.toBytes(StoredNumber.of(transaction.get(key)) + 1));
         }
     }
 

@@ -21,6 +21,7 @@ import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.mirror.SessionUser;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
@@ -51,17 +52,17 @@ public final class FlotillaSession implements SqlSession {
 
     private volatile boolean closed;
 
-    public FlotillaSession(FlotillaDatabase database, String user, String passwordHash, Map<String, String> settings)
+    public FlotillaSession(FlotillaDatabase database, SessionUser user, Map<String, String> settings)
             throws SQLException {
         this.database = database;
-        this.user = user;
+        this.user = user.name();
         Map<String, String> h2Settings = new TreeMap<>(settings);
         String age = h2Settings.remove(StalenessFunction.SETTING);
         if (age != null) {
             staleness.allow(StalenessFunction.parseNs(age), System.nanoTime());
         }
         boolean pushesDown = Utils.parseBoolean(h2Settings.remove(PUSHDOWN_SETTING), true, false);
-        this.connection = new MirrorConnection(database, user, passwordHash, h2Settings, staleness, pushesDown);
+        this.connection = new MirrorConnection(database, user, h2Settings, staleness, pushesDown);
         this.runner = new StatementRunner(connection);
     }
 

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
+import org.flotilladb.engine.internal.mirror.SessionUser;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
@@ -29,8 +30,7 @@ final class MirrorConnection {
     private static final int MAX_EARLIER = 3;
 
     private final FlotillaDatabase database;
-    private final String user;
-    private final String passwordHash;
+    private final SessionUser user;
     private final Map<String, String> settings;
     private final NamedStatements namedStatements = new NamedStatements();
     private final Staleness staleness;
@@ -49,21 +49,19 @@ final class MirrorConnection {
     /** Connects to the shared mirror. */
     MirrorConnection(
             FlotillaDatabase database,
-            String user,
-            String passwordHash,
+            SessionUser user,
             Map<String, String> settings,
             Staleness staleness,
             boolean pushesDown)
             throws SQLException {
         this.database = database;
         this.user = user;
-        this.passwordHash = passwordHash;
         this.settings = settings;
         this.staleness = staleness;
         this.pushesDown = pushesDown;
-        CatalogMirror newest = database.mirror(user, passwordHash, null);
+        CatalogMirror newest = database.mirror(user, null);
         try {
-            enter(newest, newest.connect(user, passwordHash, settings));
+            enter(newest, newest.connect(user, settings));
         } catch (SQLException e) {
             throw SqlErrorConverter.surfaced(e);
         }
@@ -132,7 +130,7 @@ final class MirrorConnection {
         state.prepare(session);
         if (!state.current() && canMove()) {
             state.dropPrepared();
-            moveTo(database.mirror(user, passwordHash, mirror));
+            moveTo(database.mirror(user, mirror));
             state().statementBegins();
             state().prepare(session);
         }
@@ -200,11 +198,12 @@ final class MirrorConnection {
         transactionEnded();
         state().abandon();
         mirror.retire();
-        CatalogMirror newest = database.mirror(user, passwordHash, null);
+        CatalogMirror newest = database.mirror(user, null);
         CatalogMirror oldMirror = mirror;
+        database.checkNotDropped(user);
         JdbcConnection old = h2;
         SessionLocal oldSession = session;
-        enter(newest, newest.connect(user, passwordHash, settings));
+        enter(newest, newest.connect(user, settings));
         copySession(oldSession);
         leave(oldMirror, old, oldSession);
         if (lost) {
@@ -228,13 +227,13 @@ final class MirrorConnection {
     /** Moves to a mirror of this version of the catalog. The caller has locked the catalog. */
     void moveToVersion(long version) throws SQLException {
         if (mirror.retired() || mirror.version() != version) {
-            moveTo(database.mirrorAt(version, user, passwordHash));
+            moveTo(database.mirrorAt(version, user));
         }
     }
 
     /** Moves to a new mirror that no other session uses. */
     void moveToPrivateMirror() throws SQLException {
-        CatalogMirror own = database.openPrivate(user, passwordHash);
+        CatalogMirror own = database.openPrivate(user);
         try {
             moveTo(own);
         } finally {
@@ -250,12 +249,13 @@ final class MirrorConnection {
         if (newest == mirror) {
             return;
         }
+        database.checkNotDropped(user);
         JdbcConnection old = h2;
         SessionLocal oldSession = session;
         CatalogMirror oldMirror = mirror;
         // H2 applies the settings of the URL to the whole database. Other sessions may have changed them with SET.
         DatabaseSettings current = DatabaseSettings.of(newest.database());
-        JdbcConnection next = newest.connect(user, passwordHash, settings);
+        JdbcConnection next = newest.connect(user, settings);
         current.applyTo(newest.database());
         if (!copyTemporaryTables(oldSession, (SessionLocal) next.getSession())) {
             // The session stays on the old mirror, where it can read and drop its temporary tables.

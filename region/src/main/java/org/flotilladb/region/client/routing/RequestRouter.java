@@ -186,7 +186,7 @@ public final class RequestRouter {
         public void onFailure(MessageTransport.Failure failure) {
             lastError = failure.message();
             switch (failure.kind()) {
-                case NOT_SENT, OTHER_CLUSTER, NOT_AUTHENTICATED -> {}
+                case NOT_SENT, OTHER_CLUSTER, NOT_AUTHENTICATED, LOGIN_UNAVAILABLE -> {}
                 case LOST, TIMED_OUT -> maybeExecuted = true;
                 case REFUSED -> {
                     fail(ClientException.Kind.INTERNAL, failure.message());

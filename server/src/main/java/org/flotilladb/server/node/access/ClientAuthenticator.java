@@ -1,10 +1,14 @@
 package org.flotilladb.server.node.access;
 
+import com.google.protobuf.ByteString;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.security.SecureRandom;
-import java.util.Arrays;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Deque;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -17,28 +21,24 @@ import org.flotilladb.proto.Login;
 import org.flotilladb.proto.login.ScramServer;
 import org.flotilladb.proto.login.ScramVerifier;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
+import org.flotilladb.proto.tls.CertificateName;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.Scheduler;
 
 /**
  * Checks logins against the users of the databases. It reads the catalog on a thread of its own, because this takes requests to the cluster.
  *
- * <p>Nodes log in with a certificate for {@link #NODE}. A user of a database may use this database. An administrator of the database {@link
- * #MAIN} administers the cluster and may use all databases. Before that database exists, the initial administrator may log in.
+ * <p>Nodes log in with a certificate for {@link CertificateName#NODE}. A user of a database may use this database. An administrator of the database
+ * main administers the cluster and may use all databases. Before that database exists, the initial administrator may log in.
  */
 public final class ClientAuthenticator implements ConnectionAuthenticator {
-    /** The common name in the certificates of nodes. */
-    public static final String NODE = "node";
-
-    /** The database whose administrators administer the cluster. */
-    static final String MAIN = "main";
-
-    /** The user that creates the database {@link #MAIN}. */
-    public static final String INITIAL_ADMIN = "SA";
-
     private static final int MAX_WAITING = 200;
     private static final int NONCE_BYTES = 18;
     private static final String WRONG = "wrong user name or password";
+
+    private static final String NO_USERS =
+            "the node cannot check logins, because it does not reach a majority of the nodes";
+    private static final AccessRights STATUS_ONLY = request -> request.hasStatusRequest() ? null : NO_USERS;
 
     private final Supplier<KeySpace> keySpace;
     private final String initialPassword;
@@ -46,14 +46,15 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     private final LoginThrottle throttle;
     private final AtomicInteger waiting = new AtomicInteger();
     private final SecureRandom random = new SecureRandom();
-    /** Determines the salts of unknown users, so that they look like known ones. */
-    private final byte[] secret = randomBytes(ScramVerifier.SALT_BYTES);
+    /** Counts the checks for which the cluster has not answered. */
+    private final AtomicInteger timeouts = new AtomicInteger();
 
+    private LoginSecret secret;
     private DatabaseUsers mainUsers;
 
     /**
      * @param keySpace the cluster; called on the given thread
-     * @param initialPassword the password of {@link #INITIAL_ADMIN} before the database {@link #MAIN} exists; or null
+     * @param initialPassword the password of the initial administrator before the database main exists; or null
      * @param thread runs the checks, which may block it
      */
     public ClientAuthenticator(Supplier<KeySpace> keySpace, String initialPassword, Clock clock, Scheduler thread) {
@@ -66,36 +67,35 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     @Override
     public Dialog begin(Handshake remote, String certificateName, InetAddress address) {
         boolean isNode = remote.getNodeId() != 0 || remote.getStoreId() != 0;
-        if (NODE.equals(certificateName)) {
-            return (step, answer) -> answer.accept(Outcome.accepted(complete(""), AccessRights.ALL));
+        if (CertificateName.NODE.equals(certificateName)) {
+            return (step, answer) -> answer.accept(
+                    Outcome.accepted(Login.newBuilder().setComplete(true).build(), AccessRights.ALL));
         }
         if (isNode) {
             return (step, answer) -> answer.accept(Outcome.rejected("a node needs a certificate with the common name "
-                    + NODE + (certificateName == null ? "" : ", it has " + certificateName)));
+                    + CertificateName.NODE + (certificateName == null ? "" : ", it has " + certificateName)));
         }
         return new UserLogin(certificateName, address);
     }
 
-    private static Login complete(String scram) {
-        return Login.newBuilder().setScram(scram).setComplete(true).build();
-    }
-
-    private byte[] randomBytes(int count) {
-        byte[] bytes = new byte[count];
-        random.nextBytes(bytes);
-        return bytes;
-    }
-
-    /** The account for which a client proves its password. */
-    private record Account(DatabaseUsers.User user, AccessRights rights, ScramVerifier verifier) {}
+    /**
+     * An account to which a client may log in.
+     *
+     * @param user null for the initial administrator
+     * @param database see {@link LoginSecret#ticket}
+     */
+    private record Account(DatabaseUsers.User user, long database, AccessRights rights) {}
 
     /** The login of one client. One step at a time. */
     private final class UserLogin implements Dialog {
         private final String certificateName;
         private final InetAddress address;
+        private Login first;
         private String database;
         private String user;
-        private Account account;
+        /** The accounts with the name of the user that the password has not failed for. The client proves it for the first one. */
+        private final Deque<Account> accounts = new ArrayDeque<>();
+
         private ScramServer scram;
 
         UserLogin(String certificateName, InetAddress address) {
@@ -106,55 +106,111 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
 
         @Override
         public void next(Login step, Consumer<Outcome> answer) {
-            if (waiting.incrementAndGet() > MAX_WAITING) {
-                waiting.decrementAndGet();
-                answer.accept(Outcome.rejected("too many clients log in at the moment: try again"));
+            if (first != null) {
+                later(0, () -> prove(step), answer);
                 return;
             }
-            long delayMs = user == null ? throttle.delayMs(address, AuditLog.name(step.getUser())) : 0;
-            thread.schedule(delayMs * 1_000_000, () -> {
-                waiting.decrementAndGet();
-                answer.accept(check(step));
+            first = step;
+            database = step.getDatabase().isEmpty() ? DatabaseUsers.MAIN : AuditLog.name(step.getDatabase());
+            user = step.getUser().isEmpty() && certificateName != null
+                    ? certificateName
+                    : AuditLog.name(step.getUser());
+            Runnable begin = () -> later(throttle.delayMs(address, user), this::begin, answer);
+            if (step.getTicket().isEmpty()) {
+                begin.run();
+                return;
+            }
+            // A ticket cannot be guessed, so the failures of other clients do not delay it.
+            later(0, this::checkTicket, outcome -> {
+                if (outcome == null) {
+                    begin.run();
+                } else {
+                    answer.accept(outcome);
+                }
             });
         }
 
-        private Outcome check(Login step) {
+        private void later(long delayMs, Supplier<Outcome> check, Consumer<Outcome> answer) {
+            if (waiting.incrementAndGet() > MAX_WAITING) {
+                waiting.decrementAndGet();
+                answer.accept(Outcome.unavailable("too many clients log in at the moment: try again"));
+                return;
+            }
+            int timeoutsBefore = timeouts.get();
+            thread.schedule(delayMs * 1_000_000, () -> {
+                waiting.decrementAndGet();
+                // Otherwise the timeouts of all waiting logins would add up.
+                answer.accept(timeouts.get() == timeoutsBefore ? run(check) : withoutUsers());
+            });
+        }
+
+        private Outcome run(Supplier<Outcome> check) {
             try {
-                return user == null ? begin(step) : prove(step);
+                if (secret == null) {
+                    secret = new LoginSecret(DatabaseUsers.loginSecret(keySpace.get()));
+                }
+                return check.get();
             } catch (KeySpaceException e) {
-                return Outcome.rejected("the node cannot read the users at the moment: " + e.getMessage());
+                if (e.kind() != KeySpaceException.Kind.UNAVAILABLE) {
+                    return Outcome.unavailable("the node cannot read the users at the moment: " + e.getMessage());
+                }
+                timeouts.incrementAndGet();
+                return withoutUsers();
             }
         }
 
-        private Outcome begin(Login first) {
-            database = first.getDatabase().isEmpty() ? MAIN : AuditLog.name(first.getDatabase());
+        private Outcome withoutUsers() {
+            return first.getForStatus() && first.getScram().isEmpty() && certificateName != null
+                    ? Outcome.accepted(Login.newBuilder().setComplete(true).build(), STATUS_ONLY)
+                    : Outcome.unavailable(NO_USERS);
+        }
+
+        /** Returns null if the ticket fits no account. */
+        private Outcome checkTicket() {
+            for (Account account : findAccounts()) {
+                if (MessageDigest.isEqual(
+                        ticket(account).toByteArray(), first.getTicket().toByteArray())) {
+                    return succeeded(account, "ticket", Login.newBuilder());
+                }
+            }
+            return null;
+        }
+
+        private Outcome begin() {
             boolean byCertificate = first.getScram().isEmpty();
-            user = first.getUser().isEmpty() && certificateName != null
-                    ? certificateName
-                    : AuditLog.name(first.getUser());
             if (byCertificate && certificateName == null) {
                 return failed("log in with a user and a password, or with a client certificate of this cluster");
             }
             if (byCertificate && !certificateName.equals(user)) {
                 return failed("the certificate is for the user " + certificateName + ", not for " + user);
             }
-            account = account(byCertificate);
-            if (account == null && lacksAdministrator()) {
-                return failed("the cluster has no administrator yet: connect as " + INITIAL_ADMIN
+            accounts.addAll(findAccounts());
+            accounts.removeIf(account -> account.user == null && !byCertificate && initialPassword == null);
+            if (accounts.isEmpty() && mainUsers.isEmpty()) {
+                return failed("the cluster has no administrator yet: connect as " + DatabaseUsers.INITIAL_ADMIN
                         + " with the password that its nodes were started with (FLOTILLA_ADMIN_PASSWORD), or with the"
-                        + " client certificate of " + INITIAL_ADMIN);
+                        + " client certificate of " + DatabaseUsers.INITIAL_ADMIN);
             }
-            if (byCertificate) {
-                return account == null ? failed("there is no user " + user) : succeeded("certificate", "");
+            if (!byCertificate) {
+                return challenge();
             }
-            if (account != null && account.verifier == null) {
+            return accounts.isEmpty()
+                    ? failed("there is no user " + user)
+                    : succeeded(accounts.element(), "certificate", Login.newBuilder());
+        }
+
+        /** An unknown user receives the same steps as a known one with a wrong password. */
+        private Outcome challenge() {
+            ScramVerifier verifier = accounts.isEmpty() ? secret.unknown(user) : verifier(accounts.element());
+            if (verifier == null) {
+                scram = null;
                 return Outcome.next(
                         Login.newBuilder().setWantsPasswordHash(true).build());
             }
-            // An unknown user receives the same answers as a known one with a wrong password.
-            ScramVerifier verifier = account == null ? unknown(user) : account.verifier;
+            byte[] nonce = new byte[NONCE_BYTES];
+            random.nextBytes(nonce);
             scram = ScramServer.begin(
-                    verifier, first.getScram(), Base64.getEncoder().encodeToString(randomBytes(NONCE_BYTES)));
+                    verifier, first.getScram(), Base64.getEncoder().encodeToString(nonce));
             return scram == null
                     ? failed(WRONG)
                     : Outcome.next(
@@ -162,74 +218,70 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         }
 
         private Outcome prove(Login step) {
-            if (scram != null) {
-                String last = scram.finish(step.getScram());
-                return last == null || account == null ? failed(WRONG) : succeeded("password", last);
+            Account account = accounts.poll();
+            String signature = scram == null ? checkHash(account, step) : scram.finish(step.getScram());
+            if (signature == null || account == null) {
+                return accounts.isEmpty() ? failed(WRONG) : challenge();
             }
-            if (account == null || account.user == null) {
-                return failed(WRONG);
-            }
-            if (!account.user.hasPassword(step.getPasswordHash().toByteArray())) {
-                return failed(WRONG);
-            }
-            if (ScramVerifier.parse(step.getVerifier()) != null) {
-                account.user.storeVerifier(keySpace.get(), step.getVerifier());
-            }
-            return succeeded("password", "");
+            return succeeded(
+                    account, "password", Login.newBuilder().setScram(signature).setTicket(ticket(account)));
         }
 
-        /** Returns the account, or null if there is none. */
-        private Account account(boolean byCertificate) {
-            KeySpace cluster = keySpace.get();
-            mainUsers = DatabaseUsers.read(cluster, MAIN, mainUsers);
-            DatabaseUsers own = database.equals(MAIN) ? mainUsers : DatabaseUsers.read(cluster, database, null);
-            DatabaseUsers.User found = own == null ? null : own.find(user);
-            if (found != null) {
-                boolean isClusterAdmin = database.equals(MAIN) && found.isAdmin();
-                return account(found, isClusterAdmin ? AccessRights.ALL : new DatabaseRights(database, own));
-            }
-            DatabaseUsers.User admin = mainUsers == null ? null : mainUsers.find(user);
-            if (admin != null && admin.isAdmin()) {
-                return account(admin, AccessRights.ALL);
-            }
-            boolean isInitialAdmin = lacksAdministrator() && user.equals(INITIAL_ADMIN);
-            if (!isInitialAdmin || (!byCertificate && initialPassword == null)) {
+        /** Returns an empty signature, or null if the hash is wrong. */
+        private String checkHash(Account account, Login step) {
+            if (account == null
+                    || account.user == null
+                    || !account.user.hasPassword(step.getPasswordHash().toByteArray())) {
                 return null;
             }
-            ScramVerifier verifier =
-                    byCertificate ? null : ScramVerifier.of(initialPassword, randomBytes(ScramVerifier.SALT_BYTES));
-            return new Account(null, AccessRights.ALL, verifier);
+            // All nodes of a URL receive a verifier at the same time. One that is stored already keeps its salt.
+            if (ScramVerifier.parse(step.getVerifier()) != null && verifier(account) == null) {
+                account.user.storeVerifier(keySpace.get(), step.getVerifier());
+            }
+            return "";
         }
 
-        private boolean lacksAdministrator() {
-            return mainUsers == null || mainUsers.isEmpty();
+        /** An administrator of the cluster and a user of the database may have the same name. */
+        private List<Account> findAccounts() {
+            mainUsers = DatabaseUsers.read(keySpace.get(), DatabaseUsers.MAIN, mainUsers);
+            boolean isMain = database.equals(DatabaseUsers.MAIN);
+            DatabaseUsers own = isMain ? mainUsers : DatabaseUsers.read(keySpace.get(), database, null);
+            List<Account> found = new ArrayList<>();
+            DatabaseUsers.User admin = mainUsers.find(user);
+            if (admin == null ? mainUsers.isEmpty() && user.equals(DatabaseUsers.INITIAL_ADMIN) : admin.isAdmin()) {
+                found.add(new Account(admin, 0, AccessRights.ALL));
+            }
+            DatabaseUsers.User local = own.find(user);
+            if (local != null) {
+                found.add(new Account(local, own.number(), new DatabaseRights(database, own)));
+            }
+            return isMain ? found.stream().limit(1).toList() : found;
         }
 
-        private Account account(DatabaseUsers.User found, AccessRights rights) {
-            String stored = found.verifier(keySpace.get());
-            return new Account(found, rights, stored == null ? null : ScramVerifier.parse(stored));
+        /** Returns null if none is stored. */
+        private ScramVerifier verifier(Account account) {
+            if (account.user == null) {
+                return ScramVerifier.of(initialPassword, secret.salt(user));
+            }
+            String stored = account.user.verifier(keySpace.get());
+            return stored == null ? null : ScramVerifier.parse(stored);
+        }
+
+        private ByteString ticket(Account account) {
+            return secret.ticket(account.database, user, account.user == null ? 0 : account.user.drops(keySpace.get()));
         }
 
         private Outcome failed(String reason) {
+            accounts.clear();
             throttle.failed(address, user);
             AuditLog.LOG.warn("Login rejected: user {}, database {}, from {}: {}", user, database, address, reason);
             return Outcome.rejected(reason);
         }
 
-        private Outcome succeeded(String proof, String lastScram) {
+        private Outcome succeeded(Account account, String proof, Login.Builder last) {
             throttle.succeeded(address, user);
             AuditLog.LOG.info("Login: user {}, database {}, from {}, by {}", user, database, address, proof);
-            return Outcome.accepted(complete(lastScram), account.rights);
+            return Outcome.accepted(last.setComplete(true).build(), account.rights);
         }
-    }
-
-    /** A verifier that no password fits. The same user always receives the same salt. */
-    private ScramVerifier unknown(String user) {
-        byte[] name = user.getBytes(StandardCharsets.UTF_8);
-        byte[] seed = Arrays.copyOf(secret, secret.length + name.length);
-        System.arraycopy(name, 0, seed, secret.length, name.length);
-        byte[] salt =
-                Arrays.copyOf(DatabaseUsers.passwordHash(Base64.getEncoder().encodeToString(seed), ""), 16);
-        return new ScramVerifier(ScramVerifier.ITERATIONS, salt, randomBytes(32), randomBytes(32));
     }
 }

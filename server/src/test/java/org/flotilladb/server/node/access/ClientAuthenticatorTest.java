@@ -1,15 +1,27 @@
 package org.flotilladb.server.node.access;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
+import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Dialog;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Outcome;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -54,6 +66,45 @@ class ClientAuthenticatorTest {
                 next(login, Login.newBuilder().setUser("X\nforged line").build());
         assertFalse(rejected.rejectionReason().isEmpty());
         assertFalse(next(login, Login.getDefaultInstance()).rejectionReason().isEmpty());
+    }
+
+    /** Each call of {@link #begin} has another authenticator, like another node or a restart. */
+    @Test
+    void unknownUserHasTheSameSaltAtEachNode() throws Exception {
+        try (SqlDatabase main = SqlDatabases.open(keySpace, "main", Map.of())) {
+            main.connect("SA", "secret".toCharArray(), Map.of()).close();
+        }
+        assertEquals(salt("NOBODY"), salt("NOBODY"));
+        assertNotEquals(salt("NOBODY"), salt("OTHER"));
+    }
+
+    private String salt(String user) throws Exception {
+        Login first = Login.newBuilder().setUser(user).setScram("n,,n=x,r=abc").build();
+        return next(begin(null), first).reply().getScram().split(",", -1)[1];
+    }
+
+    @Test
+    void withoutMajorityOnlyCertificateAsksForStatus() throws Exception {
+        ClientAuthenticator cutOff = new ClientAuthenticator(
+                () -> {
+                    throw new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, "no answer");
+                },
+                null,
+                new SystemClock(),
+                thread);
+        Function<String, Dialog> client =
+                name -> cutOff.begin(Handshake.getDefaultInstance(), name, InetAddress.getLoopbackAddress());
+        Login forStatus = Login.newBuilder().setForStatus(true).build();
+        assertTrue(next(client.apply("sa"), Login.getDefaultInstance()).reply().getUnavailable());
+        assertTrue(next(client.apply(null), forStatus).reply().getUnavailable());
+
+        AccessRights rights = next(client.apply("sa"), forStatus).rights();
+        assertNull(rights.rejectionReason(Envelope.newBuilder()
+                .setStatusRequest(NodeStatusRequest.getDefaultInstance())
+                .build()));
+        assertNotNull(rights.rejectionReason(Envelope.newBuilder()
+                .setRegionRequest(RegionRequest.getDefaultInstance())
+                .build()));
     }
 
     private Dialog begin(String certificateName) {

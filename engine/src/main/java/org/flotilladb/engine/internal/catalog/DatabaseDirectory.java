@@ -1,0 +1,127 @@
+package org.flotilladb.engine.internal.catalog;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.codec.TableParameter;
+import org.flotilladb.engine.internal.definition.Definition;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+
+/** Lists and drops the databases of a key space. Safe for many threads. */
+public final class DatabaseDirectory {
+    /** The database whose administrators administer the cluster. */
+    public static final String MAIN = "main";
+
+    /** The last version of the catalog of a database that was dropped, or replaced by a restore. */
+    public static final long LAST_VERSION = Long.MAX_VALUE;
+
+    private static final long FENCE_WAIT_MS = 30_000;
+
+    private final AutonomousTransactions transactions;
+
+    public DatabaseDirectory(KeySpace keySpace) {
+        this.transactions = new AutonomousTransactions(keySpace);
+    }
+
+    /** The names of all databases, the oldest first. */
+    public List<String> names() {
+        byte[] prefix = CatalogKeys.databaseNames();
+        return transactions.read(reader -> {
+            TreeMap<Long, String> names = new TreeMap<>();
+            for (KeyCursor cursor = scan(reader, prefix); cursor.next(); ) {
+                byte[] key = cursor.key();
+                String name = new String(key, prefix.length, key.length - prefix.length, StandardCharsets.UTF_8);
+                names.put(StoredNumber.of(cursor.value()), name);
+            }
+            return new ArrayList<>(names.values());
+        });
+    }
+
+    /**
+     * Drops a database, also while other processes use it. The first transaction removes its name and ends its catalog. Its keys are
+     * removed in a second one, when no writer can commit any more. A repeated call completes an interrupted one.
+     *
+     * @return false if there is no such database
+     */
+    public boolean drop(String name) {
+        boolean wasInterrupted = removeKeys(name);
+        transactions.run(transaction -> {
+            byte[] number = transaction.get(CatalogKeys.databaseByName(name));
+            if (number != null) {
+                transaction.makesRoom();
+                endCatalog(transaction, StoredNumber.of(number));
+                transaction.delete(CatalogKeys.databaseByName(name));
+                transaction.put(CatalogKeys.droppedDatabase(name), number);
+            }
+            return 0;
+        });
+        return removeKeys(name) || wasInterrupted;
+    }
+
+    private boolean removeKeys(String name) {
+        byte[] record = CatalogKeys.droppedDatabase(name);
+        long database = StoredNumber.of(transactions.read(reader -> reader.get(record)));
+        if (database == 0) {
+            return false;
+        }
+        // As for DROP TABLE: a writer commits before the fence, or its timestamp has the new epoch.
+        KeySpace keySpace = transactions.keySpace();
+        keySpace.raiseCatalogEpoch();
+        for (long table : transactions.read(reader -> tables(reader, database))) {
+            keySpace.raiseFence(CatalogKeys.tablePrefix(database, table), FENCE_WAIT_MS);
+        }
+        transactions.run(transaction -> {
+            if (StoredNumber.of(transaction.get(record)) == database) {
+                transaction.makesRoom();
+                remove(transaction, database);
+                transaction.delete(record);
+            }
+            return 0;
+        });
+        return true;
+    }
+
+    private static List<Long> tables(KeyTransaction reader, long database) {
+        List<Long> tables = new ArrayList<>();
+        for (KeyCursor rows = scan(reader, CatalogKeys.catalogRows(database)); rows.next(); ) {
+            CatalogRow row = new CatalogRow(rows.value());
+            String parameter = new Definition(0, row.type(), row.sql()).tableParameter();
+            if (parameter != null) {
+                tables.add(TableParameter.parse(parameter).table());
+            }
+        }
+        return tables;
+    }
+
+    /** Removes the keys of a database that has no writers of rows. Only the last version of its catalog remains. */
+    public static void remove(KeyTransaction transaction, long database) {
+        List<byte[]> keys = new ArrayList<>();
+        for (KeyCursor metadata = scan(transaction, CatalogKeys.metadata(database)); metadata.next(); ) {
+            keys.add(metadata.key());
+        }
+        keys.forEach(transaction::delete);
+        endCatalog(transaction, database);
+        for (byte[] prefix : List.of(CatalogKeys.tables(database), CatalogKeys.lobs(database))) {
+            if (scan(transaction, prefix).next()) {
+                KeyRangeRemoval.dropRange(transaction, prefix);
+            }
+        }
+    }
+
+    /** Closes the database for the processes that have it open. Each DDL statement writes the version too, so it commits before or fails. */
+    private static void endCatalog(KeyTransaction transaction, long database) {
+        transaction.changesCatalog();
+        transaction.put(CatalogKeys.catalogVersion(database), StoredNumber.toBytes(LAST_VERSION));
+    }
+
+    private static KeyCursor scan(KeyTransaction transaction, byte[] prefix) {
+        return transaction.scan(prefix, KeyBytes.after(prefix), false, 0);
+    }
+}

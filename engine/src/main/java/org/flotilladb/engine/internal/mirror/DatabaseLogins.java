@@ -1,0 +1,205 @@
+package org.flotilladb.engine.internal.mirror;
+
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Map;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.catalog.CatalogUsers;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.StoredUser;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.h2.api.ErrorCode;
+import org.h2.message.DbException;
+import org.h2.security.SHA256;
+import org.h2.util.MathUtils;
+import org.h2.util.StringUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the logins of one database against the newest catalog, which the mirrors of this process may not show yet. It accepts the users of
+ * the database and the administrators of the database main. H2 needs a user in the catalog, for example as the owner of a schema. So such an
+ * administrator receives an account that {@link StoredUser#isOfCluster}. Safe for many threads.
+ */
+final class DatabaseLogins {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseLogins.class);
+
+    /** The common name in the certificates of nodes, which have all rights. */
+    private static final String NODE = "NODE";
+
+    private static final int HASH_BYTES = 32;
+
+    private final FlotillaDatabase database;
+    private volatile CatalogUsers own = CatalogUsers.NONE;
+    private volatile CatalogUsers ofMain = CatalogUsers.NONE;
+
+    /** The users of this database, and the count of {@link SessionUser#drops} for one name, at one moment. */
+    private record Found(CatalogUsers users, long drops) {}
+
+    DatabaseLogins(FlotillaDatabase database) {
+        this.database = database;
+    }
+
+    /**
+     * @param name in upper case
+     * @param password null if the nodes have verified a certificate of this user
+     */
+    SessionUser admit(String name, char[] password) throws SQLException {
+        byte[] hash = password == null ? null : SHA256.getKeyPasswordHash(name, password.clone());
+        boolean isAnonymous = password != null && password.length == 0 && name.isEmpty();
+        Found found = find(name);
+        boolean isNew = found.users.byName().isEmpty();
+        if (isNew) {
+            createFirstUser(name, isAnonymous ? new byte[0] : hash);
+            found = find(name);
+        }
+        StoredUser account = found.users.byName().get(name);
+        boolean fits = account != null
+                && (hash == null || account.hasPassword(hash) || (isAnonymous && account.isWithoutPassword()));
+        if (fits && !account.isOfCluster()) {
+            SessionUser user = admitted(name, name, found);
+            if (account.isAdmin() && (hash != null || isNew) && !database.name().equals(DatabaseDirectory.MAIN)) {
+                markIfOfCluster(user, hash);
+            }
+            return user;
+        }
+        if (account == null && hash == null && name.equals(NODE)) {
+            return asAdministrator(name, found.users);
+        }
+        CatalogUsers main = readMain();
+        // A backup may have taken the account to a directory or cluster without administrators.
+        boolean isAlone =
+                main != null && main.byName().keySet().stream().noneMatch(each -> main.isAdministrator(each, null));
+        if (!(fits && isAlone) && !(main != null && main.isAdministrator(name, hash))) {
+            throw rejected();
+        }
+        if (account == null) {
+            run(
+                    asAdministrator(name, found.users),
+                    "CREATE USER IF NOT EXISTS " + StringUtils.quoteIdentifier(name) + " "
+                            + StoredUser.clusterPassword(randomHash()) + " ADMIN");
+            found = find(name);
+        }
+        return admitted(name, name, found);
+    }
+
+    /** Admits an account without a proof, for work that the user has begun earlier. */
+    SessionUser resume(String account) throws SQLException {
+        return admitted(account, account, find(account));
+    }
+
+    /** Throws if the account of a session was dropped, also if another one has its name now. */
+    void checkNotDropped(SessionUser user) throws SQLException {
+        try {
+            if (database.transactions().read(reader -> CatalogUsers.drops(reader, database.id(), user.account()))
+                    > user.drops()) {
+                throw AuthenticatedUsers.dropped(user.account()).getSQLException();
+            }
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
+    }
+
+    private Found find(String name) throws SQLException {
+        Found found = database.transactions()
+                .read(reader -> new Found(
+                        CatalogUsers.read(reader, database.name(), own),
+                        CatalogUsers.drops(reader, database.id(), name)));
+        if (found.users.database() != database.id()) {
+            throw database.replaced();
+        }
+        own = found.users;
+        return found;
+    }
+
+    /** Returns null if the nodes know this process as a user of another database. */
+    private CatalogUsers readMain() {
+        try {
+            CatalogUsers main =
+                    database.transactions().read(reader -> CatalogUsers.read(reader, DatabaseDirectory.MAIN, ofMain));
+            ofMain = main;
+            return main;
+        } catch (KeySpaceException e) {
+            if (e.kind() != KeySpaceException.Kind.REFUSED) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    /** H2 creates the user when it opens the first mirror. Another process may be faster. */
+    private void createFirstUser(String name, byte[] hash) throws SQLException {
+        String first = StringUtils.convertBytesToHex(hash == null ? randomHash() : hash);
+        try {
+            database.mirror(new SessionUser(name, name, 0, first), null);
+        } catch (SQLException e) {
+            if (SqlErrorConverter.kind(e) != KeySpaceException.Kind.CLOSED
+                    || find(name).users.byName().isEmpty()) {
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * An account with the name and the password of an administrator of main is a copy, which must not outlast a change there. It keeps the
+     * password for a restore, see {@link #admit}.
+     */
+    private void markIfOfCluster(SessionUser user, byte[] hash) {
+        CatalogUsers main = readMain();
+        if (main == null || !main.isAdministrator(user.name(), hash)) {
+            return;
+        }
+        try {
+            run(
+                    user,
+                    "ALTER USER " + StringUtils.quoteIdentifier(user.name()) + " SET "
+                            + StoredUser.clusterPassword(hash == null ? randomHash() : hash));
+        } catch (SQLException e) {
+            // A full disk must not prevent the login. The next one tries again.
+            LOG.warn("The user {} of {} keeps a password of its own: {}", user, database.name(), e.getMessage());
+        }
+    }
+
+    private SessionUser asAdministrator(String name, CatalogUsers users) throws SQLException {
+        String account = users.anyAdministrator();
+        if (account == null) {
+            throw rejected();
+        }
+        return admitted(name, account, find(account));
+    }
+
+    private SessionUser admitted(String name, String account, Found found) throws SQLException {
+        if (!found.users.byName().containsKey(account)) {
+            throw rejected();
+        }
+        CatalogMirror known = database.knownMirror();
+        if (known != null && known.version() < found.users.version()) {
+            known.retire();
+        }
+        return new SessionUser(name, account, found.drops, "");
+    }
+
+    private void run(SessionUser user, String sql) throws SQLException {
+        SqlSession session = database.openSession(user, Map.of());
+        try {
+            session.execute(sql, connection -> {
+                try (Statement statement = connection.createStatement()) {
+                    return statement.execute(sql);
+                }
+            });
+        } finally {
+            session.close();
+        }
+    }
+
+    /** A hash that no password has. */
+    private static byte[] randomHash() {
+        return MathUtils.secureRandomBytes(HASH_BYTES);
+    }
+
+    private static SQLException rejected() {
+        return DbException.get(ErrorCode.WRONG_USER_OR_PASSWORD).getSQLException();
+    }
+}
