@@ -44,9 +44,8 @@ public final class DatabaseUsers {
         }
 
         /** Returns how often an earlier user with this name was dropped. */
-        public long drops(KeySpace keySpace) {
-            return new AutonomousTransactions(keySpace)
-                    .read(reader -> CatalogUsers.drops(reader, users.database(), stored.name()));
+        public long drops() {
+            return users.drops(stored.name());
         }
 
         /** @param passwordHash see {@link #passwordHash} */

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.catalog;
 
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -15,10 +17,11 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  *
  * @param database the number of the database; 0 if it does not exist
  * @param byName empty until the first connection has created the administrator
+ * @param drops how often a user of each name was dropped
  */
-public record CatalogUsers(long database, long version, Map<String, StoredUser> byName) {
+public record CatalogUsers(long database, long version, Map<String, StoredUser> byName, Map<String, Long> drops) {
     /** The users of a database that does not exist. */
-    public static final CatalogUsers NONE = new CatalogUsers(0, 0, Map.of());
+    public static final CatalogUsers NONE = new CatalogUsers(0, 0, Map.of(), Map.of());
 
     /** @param known the result of an earlier call, which is returned if the catalog has not changed; or {@link #NONE} */
     public static CatalogUsers read(KeyTransaction reader, String name, CatalogUsers known) {
@@ -38,12 +41,19 @@ public record CatalogUsers(long database, long version, Map<String, StoredUser> 
                 users.putIfAbsent(user.name(), user);
             }
         }
-        return new CatalogUsers(database, version, users);
+        Map<String, Long> drops = new HashMap<>();
+        prefix = CatalogKeys.userDrops(database, "");
+        for (KeyCursor counts = reader.scan(prefix, KeyBytes.after(prefix), false, 0); counts.next(); ) {
+            byte[] key = counts.key();
+            drops.put(
+                    new String(key, prefix.length, key.length - prefix.length, StandardCharsets.UTF_8),
+                    StoredNumber.of(counts.value()));
+        }
+        return new CatalogUsers(database, version, users, drops);
     }
 
-    /** Returns how often a user with this name was dropped. */
-    public static long drops(KeyTransaction reader, long database, String user) {
-        return StoredNumber.of(reader.get(CatalogKeys.userDrops(database, user)));
+    public long drops(String user) {
+        return drops.getOrDefault(user, 0L);
     }
 
     /**

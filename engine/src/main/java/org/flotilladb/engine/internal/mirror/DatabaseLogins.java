@@ -3,9 +3,12 @@ package org.flotilladb.engine.internal.mirror;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StoredUser;
@@ -32,11 +35,11 @@ final class DatabaseLogins {
     private static final int HASH_BYTES = 32;
 
     private final FlotillaDatabase database;
+    /** For administrators of this database, the last epoch of the catalogs at which their accounts were no copies. */
+    private final Map<String, Long> ownAtEpoch = new ConcurrentHashMap<>();
+
     private volatile CatalogUsers own = CatalogUsers.NONE;
     private volatile CatalogUsers ofMain = CatalogUsers.NONE;
-
-    /** The users of this database, and the count of {@link SessionUser#drops} for one name, at one moment. */
-    private record Found(CatalogUsers users, long drops) {}
 
     DatabaseLogins(FlotillaDatabase database) {
         this.database = database;
@@ -49,24 +52,24 @@ final class DatabaseLogins {
     SessionUser admit(String name, char[] password) throws SQLException {
         byte[] hash = password == null ? null : SHA256.getKeyPasswordHash(name, password.clone());
         boolean isAnonymous = password != null && password.length == 0 && name.isEmpty();
-        Found found = find(name);
-        boolean isNew = found.users.byName().isEmpty();
+        CatalogUsers users = read();
+        boolean isNew = users.byName().isEmpty();
         if (isNew) {
             createFirstUser(name, isAnonymous ? new byte[0] : hash);
-            found = find(name);
+            users = read();
         }
-        StoredUser account = found.users.byName().get(name);
+        StoredUser account = users.byName().get(name);
         boolean fits = account != null
                 && (hash == null || account.hasPassword(hash) || (isAnonymous && account.isWithoutPassword()));
         if (fits && !account.isOfCluster()) {
-            SessionUser user = admitted(name, name, found);
+            SessionUser user = admitted(name, name, users);
             if (account.isAdmin() && (hash != null || isNew) && !database.name().equals(DatabaseDirectory.MAIN)) {
                 markIfOfCluster(user, hash);
             }
             return user;
         }
         if (account == null && hash == null && name.equals(NODE)) {
-            return asAdministrator(name, found.users);
+            return asAdministrator(name, users);
         }
         CatalogUsers main = readMain();
         // A backup may have taken the account to a directory or cluster without administrators.
@@ -77,24 +80,24 @@ final class DatabaseLogins {
         }
         if (account == null) {
             run(
-                    asAdministrator(name, found.users),
+                    asAdministrator(name, users),
                     "CREATE USER IF NOT EXISTS " + StringUtils.quoteIdentifier(name) + " "
                             + StoredUser.clusterPassword(randomHash()) + " ADMIN");
-            found = find(name);
+            users = read();
         }
-        return admitted(name, name, found);
+        return admitted(name, name, users);
     }
 
     /** Admits an account without a proof, for work that the user has begun earlier. */
     SessionUser resume(String account) throws SQLException {
-        return admitted(account, account, find(account));
+        return admitted(account, account, read());
     }
 
     /** Throws if the account of a session was dropped, also if another one has its name now. */
     void checkNotDropped(SessionUser user) throws SQLException {
+        byte[] key = CatalogKeys.userDrops(database.id(), user.account());
         try {
-            if (database.transactions().read(reader -> CatalogUsers.drops(reader, database.id(), user.account()))
-                    > user.drops()) {
+            if (StoredNumber.of(database.transactions().read(reader -> reader.get(key))) > user.drops()) {
                 throw AuthenticatedUsers.dropped(user.account()).getSQLException();
             }
         } catch (KeySpaceException e) {
@@ -102,16 +105,23 @@ final class DatabaseLogins {
         }
     }
 
-    private Found find(String name) throws SQLException {
-        Found found = database.transactions()
-                .read(reader -> new Found(
-                        CatalogUsers.read(reader, database.name(), own),
-                        CatalogUsers.drops(reader, database.id(), name)));
-        if (found.users.database() != database.id()) {
+    /** Costs only a timestamp while the catalog is unchanged. */
+    private CatalogUsers read() throws SQLException {
+        CatalogUsers known = own;
+        CatalogMirror mirror = database.knownMirror();
+        long epoch = database.keySpace().catalogEpoch(true);
+        CatalogUsers users = database.transactions().read(reader -> {
+            boolean isCurrent = mirror != null
+                    && !known.byName().isEmpty()
+                    && mirror.catalogVersion().isCurrent(reader, epoch)
+                    && mirror.version() == known.version();
+            return isCurrent ? known : CatalogUsers.read(reader, database.name(), known);
+        });
+        if (users.database() != database.id()) {
             throw database.replaced();
         }
-        own = found.users;
-        return found;
+        own = users;
+        return users;
     }
 
     /** Returns null if the nodes know this process as a user of another database. */
@@ -136,7 +146,7 @@ final class DatabaseLogins {
             database.mirror(new SessionUser(name, name, 0, first), null);
         } catch (SQLException e) {
             if (SqlErrorConverter.kind(e) != KeySpaceException.Kind.CLOSED
-                    || find(name).users.byName().isEmpty()) {
+                    || read().byName().isEmpty()) {
                 throw e;
             }
         }
@@ -147,8 +157,13 @@ final class DatabaseLogins {
      * password for a restore, see {@link #admit}.
      */
     private void markIfOfCluster(SessionUser user, byte[] hash) {
+        Long epoch = database.keySpace().catalogEpoch(false);
+        if (epoch.equals(ownAtEpoch.get(user.name()))) {
+            return;
+        }
         CatalogUsers main = readMain();
         if (main == null || !main.isAdministrator(user.name(), hash)) {
+            ownAtEpoch.put(user.name(), epoch);
             return;
         }
         try {
@@ -167,18 +182,18 @@ final class DatabaseLogins {
         if (account == null) {
             throw rejected();
         }
-        return admitted(name, account, find(account));
+        return admitted(name, account, users);
     }
 
-    private SessionUser admitted(String name, String account, Found found) throws SQLException {
-        if (!found.users.byName().containsKey(account)) {
+    private SessionUser admitted(String name, String account, CatalogUsers users) throws SQLException {
+        if (!users.byName().containsKey(account)) {
             throw rejected();
         }
         CatalogMirror known = database.knownMirror();
-        if (known != null && known.version() < found.users.version()) {
+        if (known != null && known.version() < users.version()) {
             known.retire();
         }
-        return new SessionUser(name, account, found.drops, "");
+        return new SessionUser(name, account, users.drops(account), "");
     }
 
     private void run(SessionUser user, String sql) throws SQLException {

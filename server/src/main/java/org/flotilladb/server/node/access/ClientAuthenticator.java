@@ -268,7 +268,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         }
 
         private ByteString ticket(Account account) {
-            return secret.ticket(account.database, user, account.user == null ? 0 : account.user.drops(keySpace.get()));
+            return secret.ticket(account.database, user, account.user == null ? 0 : account.user.drops());
         }
 
         private Outcome failed(String reason) {
