@@ -29,7 +29,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
-import org.flotilladb.proto.Login;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
@@ -134,7 +133,7 @@ public final class NettyServer implements AutoCloseable {
                             connection.close();
                             return;
                         }
-                        ServerLogin login = new ServerLogin(security.authenticator(), logins);
+                        ServerLogin login = new ServerLogin(security, logins);
                         if (!login.begin(connection.remoteAddress().getAddress())) {
                             LOG.warn(
                                     "Rejecting a connection from {}: {} connections from there have not logged in",
@@ -375,7 +374,7 @@ public final class NettyServer implements AutoCloseable {
                         context,
                         Handshake.newBuilder()
                                 .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
-                                .setLogin(Login.newBuilder().setRejected(true))
+                                .setLogin(outcome.reply())
                                 .setRefused(outcome.rejectionReason()));
             } else if (outcome.rights() == null) {
                 // The other side is still unknown, so it learns nothing about the cluster.

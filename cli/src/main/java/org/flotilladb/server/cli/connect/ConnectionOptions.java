@@ -24,10 +24,11 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.proto.netty.ClientSecurity;
+import org.flotilladb.proto.tls.CertificateFiles;
+import org.flotilladb.proto.tls.CertificateName;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
-import org.flotilladb.server.node.access.NodeSecurity;
 import picocli.CommandLine.Option;
 
 /**
@@ -126,11 +127,9 @@ public final class ConnectionOptions {
                     "--ready wants the nodes of a cluster, for example 127.0.0.1:7411, but got '" + given + "'");
         }
         // A probe runs beside its node and has only the certificate of the node.
-        boolean isNode = certificates != null
-                && !Files.exists(certificates.resolve("client.crt"))
-                && Files.exists(certificates.resolve("node.crt"));
+        boolean isNode = certificates != null && CertificateName.NODE.equals(CertificateFiles.clientName(certificates));
         ClientSecurity security =
-                isNode ? NodeSecurity.of(certificates, false, null).client() : security(command, given);
+                isNode ? new ClientSecurity(security(command, given).certificates(), null) : security(command, given);
         return NoMajorityException.unless(command, given, () -> security, () -> {
             NodeReports reports = NodeReports.ask(hosts, security);
             String problem = reports.notServing(hosts);
@@ -143,6 +142,19 @@ public final class ConnectionOptions {
                         admin.stores(), admin.settings(), admin::regions, reports.storeIds(hosts));
             } catch (KeySpaceException e) {
                 return e.getMessage().replaceAll("\\.$", "");
+            }
+        });
+    }
+
+    /** Returns the names of the databases of a cluster, the oldest first. It opens none of them. */
+    public List<String> databases(String command, String given) throws SQLException {
+        if (NodeAddresses.hosts(command, given).isEmpty()) {
+            throw new UsageException(
+                    "only a cluster has several databases: use HOST:PORT of a node, not '" + given + "'");
+        }
+        return NoMajorityException.unless(command, given, () -> security(command, given), () -> {
+            try (KeySpace cluster = cluster(command, given)) {
+                return SqlDatabases.names(cluster);
             }
         });
     }
