@@ -278,8 +278,8 @@ public final class Config {
 
         /**
          * The priority of this peer as the leader; 0 by default. A voter rejects a candidate of lower priority unless
-         * the candidate's log is longer, the voter itself cannot lead now, or the candidate is the target of a leader
-         * transfer.
+         * the candidate's log is newer, the voter itself cannot lead now or keeps losing its campaigns, or the candidate
+         * is the target of a leader transfer.
          */
         public Builder priority(long value) {
             priority = value;

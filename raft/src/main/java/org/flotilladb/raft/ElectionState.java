@@ -5,12 +5,18 @@ import org.flotilladb.raft.quorum.VoteResult;
 
 /** Elections: requests votes, grants or rejects them, and counts them. */
 final class ElectionState {
+    /** A peer that has lost so many campaigns in a row may reach no majority, while another candidate does. */
+    private static final int MAX_CAMPAIGNS_WITH_PRIORITY = 3;
+
     private final NodeState node;
     /** By voter: 1 if granted, -1 if rejected. Only the first response of a voter counts. */
     private final TreeMap<Long, Integer> votes = new TreeMap<>();
 
     /** The term of a TimeoutNow that waits until a committed membership change is applied; 0 for none. */
     private long deferredTerm;
+
+    /** The campaigns that this peer has started since it last knew a leader. */
+    private long campaigns;
 
     /** The kinds of campaign. */
     enum Kind {
@@ -32,6 +38,10 @@ final class ElectionState {
         votes.clear();
     }
 
+    void leaderFound() {
+        campaigns = 0;
+    }
+
     /** Starts an election after the election timeout or for the user, unless a vote promise forbids it. */
     void start() {
         if (!node.leaderLease.hasVotePromise()) {
@@ -48,6 +58,7 @@ final class ElectionState {
         // A peer with an unapplied committed membership change might count votes by a membership that is no longer
         // valid.
         if (!node.isLeader() && node.tracker.canLead() && !node.log.hasUnappliedConfChange()) {
+            campaigns++;
             campaign(kind);
         }
     }
@@ -106,12 +117,14 @@ final class ElectionState {
     }
 
     /**
-     * Whether this peer rejects the candidate because its own priority is higher. It must be able to lead, have at
-     * least the candidate's log, and the request must not come from a leader transfer.
+     * Whether this peer rejects the candidate because its own priority is higher. It must be able to win instead: it can
+     * lead, its log ends with the same entry, and its own campaigns do not keep failing. A leader transfer is exempt.
      */
     private boolean hasHigherPriority(Message candidate) {
         return node.config.priority > candidate.priority()
-                && candidate.index() <= node.log.lastIndex()
+                && candidate.logTerm() == node.log.lastTerm()
+                && candidate.index() == node.log.lastIndex()
+                && campaigns <= MAX_CAMPAIGNS_WITH_PRIORITY
                 && node.tracker.canLead()
                 && !candidate.transferFlag();
     }
@@ -158,6 +171,7 @@ final class ElectionState {
                         campaign(Kind.ELECTION);
                     }
                 } else {
+                    leaderFound();
                     node.becomeLeader();
                 }
             }

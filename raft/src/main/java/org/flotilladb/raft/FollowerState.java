@@ -22,11 +22,16 @@ final class FollowerState {
         }
         node.electionElapsed = 0;
         node.leader = m.from();
+        node.electionState.leaderFound();
         node.leaderLease.receivedFromLeader(m);
     }
 
     void handleAppend(Message m) {
         RaftLog log = node.log;
+        if (m.index() <= log.committed()) {
+            checkCommitted(m.index(), m.logTerm(), m.commit());
+            m.entries().forEach(entry -> checkCommitted(entry.index(), entry.term(), m.commit()));
+        }
         if (m.index() < log.committed()) {
             respond(m, appendResponse(m).log(0, log.committed()));
             return;
@@ -49,6 +54,24 @@ final class FollowerState {
         long last = m.index() + m.entries().size();
         log.commitTo(Math.min(m.commit(), last));
         respond(m, appendResponse(m).log(0, last));
+    }
+
+    /**
+     * Committed entries never differ (Raft, section 5.4.3), unless disks have lost entries. This peer may then have the
+     * only copy, which the leader's log must not replace.
+     */
+    private void checkCommitted(long index, long leadersTerm, long leadersCommit) {
+        RaftLog log = node.log;
+        // Terms never decrease along a log, so the nearest known entry gives a bound for compacted and for later ones.
+        long nearest = Math.min(Math.max(index, log.firstIndex() - 1), log.committed());
+        long ownTerm = log.term(nearest);
+        boolean differs = (index <= nearest && leadersTerm > ownTerm) || (index >= nearest && leadersTerm < ownTerm);
+        if (differs && ownTerm > 0 && index > 0 && leadersCommit >= Math.min(index, nearest)) {
+            throw new RaftInvariantException("peer " + node.id + " has committed entries that its leader lacks (entry "
+                    + nearest + " has term " + ownTerm + " here, the leader's entry " + index + " has term "
+                    + leadersTerm + "): the disks of other peers were set back or have lost data; keep the data of"
+                    + " this peer, which may be the only copy");
+        }
     }
 
     /** See {@link RawNode#learnCommitted}. */

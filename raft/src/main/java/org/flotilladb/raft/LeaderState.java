@@ -345,9 +345,7 @@ final class LeaderState {
             return sendSnapshot(to);
         }
         List<Entry> entries = List.of();
-        // While the window is full, only empty appends are sent. The response to one shows whether the appends in the
-        // window were lost.
-        if (to.state() != ReplicationProgress.State.REPLICATE || !to.inflights().full()) {
+        if (to.takesEntries()) {
             try {
                 entries = node.log.entries(to.next(), node.log.lastIndex() + 1, node.config.maxSizePerMessageBytes);
             } catch (CompactedException e) {

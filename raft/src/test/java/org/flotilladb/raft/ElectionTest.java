@@ -268,4 +268,23 @@ class ElectionTest {
         assertTrue(answer.reject());
         assertEquals(group.node(2).term(), answer.term());
     }
+
+    @Test
+    void priorityDoesNotPreventElectionOfNewerButShorterLog() {
+        int[] priority = {3};
+        RaftTestGroup group = RaftTestGroup.withLogs(
+                builder -> builder.priority(priority[0]--), new long[] {1, 1, 1}, new long[] {1, 2}, new long[] {1});
+        group.isolate(3);
+        group.elect(2);
+    }
+
+    @Test
+    void priorityOfVoterThatReachesNoMajorityDoesNotPreventElection() {
+        int[] priority = {5};
+        RaftTestGroup group = RaftTestGroup.of(5, builder -> builder.priority(priority[0]--));
+        // Only peer 2 reaches two others.
+        group.filter(m -> Math.max(m.from(), m.to()) <= 3 && (m.from() == 2 || m.to() == 2));
+        group.ticks(200);
+        assertEquals(2, group.leader());
+    }
 }

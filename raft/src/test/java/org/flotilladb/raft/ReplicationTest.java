@@ -416,4 +416,37 @@ class ReplicationTest {
                 .build();
         assertThrows(RaftInvariantException.class, () -> group.deliver(impossible));
     }
+
+    @Test
+    void leaderDoesNotRepeatLargeProbeWhileHeartbeatsOvertakeIt() throws Exception {
+        RaftTestGroup group = RaftTestGroup.of(3);
+        group.isolate(3);
+        group.elect(1);
+        group.node(1).propose(new byte[100_000]);
+        group.settle();
+        int[] sent = {0};
+        group.filter(m -> {
+            boolean isAppend = m.to() == 3 && m.type() == MessageType.APP;
+            sent[0] += isAppend && !m.entries().isEmpty() ? 1 : 0;
+            return !isAppend;
+        });
+        group.ticks(20);
+        assertEquals(1, sent[0]);
+        group.heal();
+        group.ticks(5);
+        assertEquals(group.node(1).lastIndex(), group.node(3).lastIndex(), "a lost probe is replaced");
+    }
+
+    @Test
+    void followerStopsWhenLeaderLacksItsCommittedEntries() {
+        RaftTestGroup group = RaftTestGroup.of(3);
+        group.elect(1);
+        group.ticks(3);
+        Message.Builder append = Message.to(3, MessageType.APP).from(2).term(2).commit(1);
+        Message other =
+                append.entries(List.of(new Entry(EntryType.NORMAL, 2, 1, null))).build();
+        String why = assertThrows(RaftInvariantException.class, () -> group.deliver(other))
+                .getMessage();
+        assertTrue(why.contains("has committed entries that its leader lacks"), why);
+    }
 }

@@ -15,6 +15,9 @@ public sealed class ReplicationProgress permits Progress {
         SNAPSHOT
     }
 
+    /** A larger probe may still be in transit on a slow link when the next heartbeat is answered. */
+    private static final long MAX_REPEATED_PROBE_BYTES = 16 << 10;
+
     private final long id;
     private final boolean learner;
     private final InflightWindow inflights;
@@ -28,6 +31,7 @@ public sealed class ReplicationProgress permits Progress {
     private boolean activeBefore = true;
 
     private boolean flowPaused;
+    private boolean largeProbeSent;
 
     /** The sending time of the newest message for which the peer returned a vote promise; MIN_VALUE for none. */
     private long promisedSentNs = Long.MIN_VALUE;
@@ -55,6 +59,7 @@ public sealed class ReplicationProgress permits Progress {
         other.pendingSnapshot = pendingSnapshot;
         other.activeBefore = activeBefore;
         other.flowPaused = flowPaused;
+        other.largeProbeSent = largeProbeSent;
         other.promisedSentNs = promisedSentNs;
         other.answeredRound = answeredRound;
         return other;
@@ -84,6 +89,7 @@ public sealed class ReplicationProgress permits Progress {
 
     private void enter(State newState) {
         state = newState;
+        largeProbeSent = false;
         flowPaused = false;
         pendingSnapshot = 0;
         inflights.clear();
@@ -107,6 +113,7 @@ public sealed class ReplicationProgress permits Progress {
             flowPaused = inflights.full();
         } else if (state == State.PROBE) {
             flowPaused |= entries > 0;
+            largeProbeSent |= sizeBytes > MAX_REPEATED_PROBE_BYTES;
         } else {
             throw new IllegalStateException("append sent to " + this);
         }
@@ -151,9 +158,15 @@ public sealed class ReplicationProgress permits Progress {
             }
             next = Math.max(Math.min(rejected, hint + 1), match + 1);
             flowPaused = false;
+            largeProbeSent = false;
         }
         sentCommit = Math.min(sentCommit, next - 1);
         return true;
+    }
+
+    /** Whether an append may have entries. Otherwise the response to an empty one shows whether earlier ones were lost. */
+    public boolean takesEntries() {
+        return state == State.REPLICATE ? !inflights.full() : !largeProbeSent;
     }
 
     public boolean paused() {
