@@ -13,7 +13,8 @@ public interface MessageTransport extends AutoCloseable {
     /**
      * Sends a request. The transport calls the handler exactly once, with the response or with a failure.
      *
-     * @param timeoutMs after this time, the request fails with {@link Failure.Kind#TIMED_OUT}
+     * @param timeoutMs after this time, the request fails with {@link Failure.Kind#TIMED_OUT}. It starts again whenever a slow
+     *     transfer makes progress for which the request or its response may wait
      */
     void request(String address, Envelope request, long timeoutMs, ResponseHandler handler);
 
@@ -25,6 +26,9 @@ public interface MessageTransport extends AutoCloseable {
         void onResponse(Envelope response);
 
         void onFailure(Failure failure);
+
+        /** The timeout has started again, because a slow transfer makes progress. */
+        default void onProgress() {}
     }
 
     /**

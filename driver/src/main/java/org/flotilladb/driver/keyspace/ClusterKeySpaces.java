@@ -19,6 +19,7 @@ import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
+import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
@@ -56,7 +57,11 @@ public final class ClusterKeySpaces {
         ClientHandshake handshake = new ClientHandshake();
         MessageTransport transport = new NettyTransport(threads, handshake, security, threads::close);
         ClientEnvironment environment = new ClientEnvironment(
-                clock, new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, null);
+                clock,
+                new ClientScheduler(scheduler),
+                SeededRandom.fromSystem(),
+                new RelayingTransport(transport, clock),
+                null);
         ClientSettings defaults = ClientSettings.of(hosts);
         ClientSettings settings =
                 new ClientSettings(hosts, operationTimeoutMs, defaults.requestTimeoutMs(), defaults.lockTtlMs());

@@ -27,8 +27,8 @@ final class FrameCodec {
     /** The largest frame that is accepted before the handshake. It limits the memory that an unknown sender can occupy. */
     static final int MAX_HANDSHAKE_BYTES = 4 << 10;
 
-    private static final int LENGTH_BYTES = 4;
-    private static final int ID_BYTES = 8;
+    static final int LENGTH_BYTES = 4;
+    static final int ID_BYTES = 8;
 
     /** The largest envelope that fits into a frame. */
     static final int MAX_ENVELOPE_BYTES = MAX_BYTES - LENGTH_BYTES - ID_BYTES;
@@ -68,6 +68,24 @@ final class FrameCodec {
         return new Frame(id, envelope);
     }
 
+    /** Writes what {@link #read} parses. */
+    static void write(Frame frame, ByteBuf out) throws IOException {
+        int size = frame.envelope().getSerializedSize();
+        out.writeLong(frame.id());
+        out.ensureWritable(size);
+        CodedOutputStream stream = CodedOutputStream.newInstance(out.nioBuffer(out.writerIndex(), size));
+        frame.envelope().writeTo(stream);
+        stream.flush();
+        out.writerIndex(out.writerIndex() + size);
+    }
+
+    /** The JDK encrypts arrays, and would first copy a direct buffer into one. */
+    static ByteBuf allocate(ChannelHandlerContext context, int sizeBytes) {
+        return context.pipeline().get(SslHandler.class) == null
+                ? context.alloc().ioBuffer(sizeBytes)
+                : context.alloc().heapBuffer(sizeBytes);
+    }
+
     /** Splits the stream into frames. Rejects a length above the limit before it buffers the frame. */
     private static final class Decoder extends LengthFieldBasedFrameDecoder {
         private int limitBytes = MAX_HANDSHAKE_BYTES;
@@ -99,23 +117,13 @@ final class FrameCodec {
             if (size > MAX_ENVELOPE_BYTES) {
                 throw new IOException("a message of " + size + " bytes is above the limit of " + MAX_ENVELOPE_BYTES);
             }
-            int frameBytes = LENGTH_BYTES + ID_BYTES + size;
-            // The JDK encrypts arrays, and would first copy a direct buffer into one.
-            return context.pipeline().get(SslHandler.class) == null
-                    ? context.alloc().ioBuffer(frameBytes)
-                    : context.alloc().heapBuffer(frameBytes);
+            return allocate(context, LENGTH_BYTES + ID_BYTES + size);
         }
 
         @Override
         protected void encode(ChannelHandlerContext context, Frame frame, ByteBuf out) throws IOException {
-            int size = frame.envelope().getSerializedSize();
-            out.writeInt(ID_BYTES + size);
-            out.writeLong(frame.id());
-            out.ensureWritable(size);
-            CodedOutputStream stream = CodedOutputStream.newInstance(out.nioBuffer(out.writerIndex(), size));
-            frame.envelope().writeTo(stream);
-            stream.flush();
-            out.writerIndex(out.writerIndex() + size);
+            out.writeInt(ID_BYTES + frame.envelope().getSerializedSize());
+            FrameCodec.write(frame, out);
         }
     }
 }

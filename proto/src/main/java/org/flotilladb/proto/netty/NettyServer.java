@@ -65,6 +65,8 @@ public final class NettyServer implements AutoCloseable {
     private static final int LOW_WATER_BYTES = 4 << 20;
     private static final int HIGH_WATER_BYTES = 16 << 20;
     static final long HANDSHAKE_TIMEOUT_MS = 10_000;
+    /** Well below the timeouts of requests. */
+    private static final long REPORT_PROGRESS_MS = 500;
 
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final Channel channel;
@@ -149,7 +151,9 @@ public final class NettyServer implements AutoCloseable {
                         FrameCodec.addTo(connection.pipeline());
                         // One read can return several frames. This handler holds them back while reading is off.
                         connection.pipeline().addLast(new FlowControlHandler());
-                        connection.pipeline().addLast(new Connection(policy, login, handler, intake, logged));
+                        connection
+                                .pipeline()
+                                .addLast(new Connection(policy, login, handler, intake, logged, threads.transfers()));
                     }
                 });
         ChannelFuture registered = bootstrap.register().awaitUninterruptibly();
@@ -186,6 +190,7 @@ public final class NettyServer implements AutoCloseable {
         private final MessageHandler handler;
         private final RequestMemoryLimit intake;
         private final Set<String> logged;
+        private final LastProgress transfers;
         private final AtomicInteger inFlight = new AtomicInteger();
         private final AtomicLong inFlightBytes = new AtomicLong();
         /** Of the responses that are not yet written to the connection. */
@@ -197,6 +202,10 @@ public final class NettyServer implements AutoCloseable {
         private AccessRights rights = AccessRights.ALL;
 
         private boolean waitsForMemory;
+        /** Null before the handshake, and if the other side is of an earlier release. */
+        private FramePacer pacer;
+
+        private boolean reportsProgress;
 
         /** @param logged the reasons for rejected connections that were logged; shared by all connections of the server */
         Connection(
@@ -204,7 +213,9 @@ public final class NettyServer implements AutoCloseable {
                 ServerLogin login,
                 MessageHandler handler,
                 RequestMemoryLimit intake,
-                Set<String> logged) {
+                Set<String> logged,
+                LastProgress transfers) {
+            this.transfers = transfers;
             this.policy = policy;
             this.login = login;
             this.handler = handler;
@@ -253,6 +264,7 @@ public final class NettyServer implements AutoCloseable {
             inFlightBytes.addAndGet(sizeBytes);
             intake.take(sizeBytes);
             regulate(context);
+            reportProgressLater(context);
             if (rejection != null) {
                 answer(context, frame.id(), rejection, sizeBytes);
                 return;
@@ -269,6 +281,24 @@ public final class NettyServer implements AutoCloseable {
                     done(context, sizeBytes);
                 }
                 throw e;
+            }
+        }
+
+        /** A request may wait while this node sends its entry to a follower, or forwards it, over a slow link. */
+        private void reportProgressLater(ChannelHandlerContext context) {
+            if (pacer != null && !reportsProgress) {
+                reportsProgress = true;
+                context.executor().schedule(() -> reportProgress(context), REPORT_PROGRESS_MS, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        private void reportProgress(ChannelHandlerContext context) {
+            reportsProgress = false;
+            if (inFlight.get() > 0 && context.channel().isActive()) {
+                if (transfers.ageMs() < REPORT_PROGRESS_MS) {
+                    pacer.sendReceipt(true);
+                }
+                reportProgressLater(context);
             }
         }
 
@@ -326,6 +356,9 @@ public final class NettyServer implements AutoCloseable {
                     && !waitsForMemory(context);
             if (readOn != context.channel().config().isAutoRead()) {
                 context.channel().config().setAutoRead(readOn);
+                if (pacer != null) {
+                    pacer.drain();
+                }
             }
         }
 
@@ -400,7 +433,11 @@ public final class NettyServer implements AutoCloseable {
         }
 
         private void welcome(ChannelHandlerContext context, Handshake handshake, Handshake.Builder own) {
-            send(context, own);
+            send(context, own.setPacesFrames(handshake.getPacesFrames()));
+            if (handshake.getPacesFrames()) {
+                pacer = FramePacer.ofServer();
+                context.pipeline().addBefore(context.name(), null, pacer);
+            }
             login.end();
             remote = handshake;
             FrameCodec.welcome(context.pipeline());

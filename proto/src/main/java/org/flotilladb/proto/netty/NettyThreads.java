@@ -30,6 +30,8 @@ public final class NettyThreads implements AutoCloseable {
 
     private final EventLoopGroup group;
     private final HashedWheelTimer timer;
+    /** When a slow transfer of a transport on these threads last advanced. The responses of the node may wait for it. */
+    private final LastProgress transfers = new LastProgress();
 
     public NettyThreads(String name, int threads) {
         this(
@@ -50,6 +52,10 @@ public final class NettyThreads implements AutoCloseable {
 
     EventLoopGroup group() {
         return group;
+    }
+
+    LastProgress transfers() {
+        return transfers;
     }
 
     HashedWheelTimer timer() {

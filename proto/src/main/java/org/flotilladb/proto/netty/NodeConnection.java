@@ -56,6 +56,7 @@ final class NodeConnection {
     private final List<PendingRequest> waiting = new ArrayList<>();
 
     private long waitingBytes;
+    private final LastProgress progress = new LastProgress();
 
     private volatile Channel open;
     /** Whether the open connection needs a new handshake as soon as this side knows its cluster. */
@@ -82,11 +83,15 @@ final class NodeConnection {
 
     void register(PendingRequest one, long timeoutMs) {
         pending.put(one.id, one);
+        startTimer(one, timeoutMs, timeoutMs);
+    }
+
+    private void startTimer(PendingRequest one, long timeoutMs, long leftMs) {
         try {
             one.timer = transport
                     .threads()
                     .timer()
-                    .newTimeout(timeout -> timedOut(one, timeoutMs), timeoutMs, TimeUnit.MILLISECONDS);
+                    .newTimeout(timeout -> timedOut(one, timeoutMs), leftMs, TimeUnit.MILLISECONDS);
         } catch (IllegalStateException e) {
             // The timer has stopped, because this process or node is shutting down.
             fail(one.id, NettyTransport.CLOSED);
@@ -94,7 +99,21 @@ final class NodeConnection {
     }
 
     private void timedOut(PendingRequest one, long timeoutMs) {
-        fail(one.id, new Failure(Failure.Kind.TIMED_OUT, "no answer from " + address + " within " + timeoutMs + " ms"));
+        long leftMs = timeoutMs - progress.ageMs();
+        if (leftMs > 0 && pending.containsKey(one.id)) {
+            startTimer(one, timeoutMs, leftMs);
+            one.handler.onProgress();
+        } else {
+            fail(
+                    one.id,
+                    new Failure(Failure.Kind.TIMED_OUT, "no answer from " + address + " within " + timeoutMs + " ms"));
+        }
+    }
+
+    /** Starts the timeouts of all requests again, because they may wait for the transfer. */
+    void transferAdvanced() {
+        progress.record();
+        transport.threads().transfers().record();
     }
 
     void submit(PendingRequest one) {

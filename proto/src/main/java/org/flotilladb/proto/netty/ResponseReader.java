@@ -45,7 +45,7 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        Handshake.Builder own = policy.own().toBuilder();
+        Handshake.Builder own = policy.own().toBuilder().setPacesFrames(true);
         send(context, login == null ? own : own.setLogin(login.first()));
         // The kernel accepts connections for a stopped process (SIGSTOP), but its handshake never arrives.
         context.executor().schedule(() -> giveUp(context), HANDSHAKE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
@@ -108,6 +108,9 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
         isFinal = policy.isFinal(remote);
         FrameCodec.welcome(context.pipeline());
         context.pipeline().addFirst(new SilenceDetector(transport.nextId()));
+        if (remote.getPacesFrames()) {
+            context.pipeline().addBefore(context.name(), null, FramePacer.ofClient(connection::transferAdvanced));
+        }
         policy.welcomed(remote);
         connection.up(context.channel(), isFinal);
         if (isFinal) {

@@ -5,6 +5,7 @@ import org.flotilladb.driver.keyspace.ClientScheduler;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
+import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -23,7 +24,7 @@ final class InProcessClients implements AutoCloseable {
     /** @param address of the node */
     InProcessClients(ServerNode node, String address) {
         this.address = address;
-        transport = new LocalTransport(node.clientTransport());
+        transport = new LocalTransport(new RelayingTransport(node.clientTransport(), new SystemClock()));
         transport.register(address, node.requests());
         environment = new ClientEnvironment(
                 new SystemClock(), new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, node.local());

@@ -30,6 +30,7 @@ import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
+import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LogStore;
@@ -97,6 +98,7 @@ public final class ServerNode implements AutoCloseable {
     private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
     private final Store store;
+    private final RequestForwarder forwarder;
     /** Runs long reads, which would delay the other connections of a network thread. */
     private final ThreadScheduler scans;
 
@@ -194,12 +196,13 @@ public final class ServerNode implements AutoCloseable {
                     new SystemClock(),
                     scheduler,
                     SeededRandom.fromSystem(),
-                    transport,
+                    new RelayingTransport(transport, new SystemClock()),
                     logs,
                     data,
                     this::clusterKnown,
                     cause -> fatal.accept("The node stops: " + cause.getMessage()));
             keep(store::closeAndWait);
+            forwarder = new RequestForwarder(store, transport);
             background.onError(store::taskFailed);
             syncs.onError(store::taskFailed);
             policy.serves(store);
@@ -515,6 +518,8 @@ public final class ServerNode implements AutoCloseable {
                         Envelope.newBuilder().setStatusResponse(status()).build());
             } else if (request.getPlacementRequest().hasAudit()) {
                 responder.respond(AuditLog.write(request.getPlacementRequest().getAudit()));
+            } else if (request.hasForward()) {
+                forwarder.forward(request, responder);
             } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {
                 scans.execute(() -> store.onRequest(request, responder));
             } else {

@@ -25,6 +25,9 @@ import org.flotilladb.region.client.routing.RegionClient;
  */
 final class Prewriter {
     private static final long LOCK_WAIT_MS = 1000;
+    private static final int LARGE_ROW_BYTES = 1 << 20;
+    /** No heartbeat can extend a lock that is still on its way. A large row has the time of a link of this speed. */
+    private static final int SLOW_LINK_BYTES_PER_MS = 250;
 
     private final RegionClient client;
     private final LockResolver resolver;
@@ -38,6 +41,7 @@ final class Prewriter {
     private volatile long deadlineNs;
     private volatile boolean maybeExecuted;
     private volatile long committedTs;
+    private volatile long minTtlMs;
 
     /** What a protocol adds to the prewrites of its keys. */
     interface Protocol {
@@ -90,6 +94,11 @@ final class Prewriter {
         return deadlineNs;
     }
 
+    /** The deadline applies to progress, not to the whole commit, which may take long for many rows or on a slow link. */
+    void extendDeadline() {
+        deadlineNs = client.router().deadlineNs();
+    }
+
     boolean isPastDeadline() {
         return client.nowNs() > deadlineNs;
     }
@@ -105,6 +114,11 @@ final class Prewriter {
     }
 
     PrewriteRequest.Builder request(List<Mutation> keys) {
+        for (Mutation key : keys) {
+            if (key.getValue().size() > LARGE_ROW_BYTES && key.getKey().equals(primary) && minTtlMs == 0) {
+                minTtlMs = ttlMs() + key.getValue().size() / SLOW_LINK_BYTES_PER_MS;
+            }
+        }
         return PrewriteRequest.newBuilder()
                 .addAllMutations(keys)
                 .setPrimary(primary)
@@ -130,14 +144,14 @@ final class Prewriter {
         if (locks.stream().noneMatch(error -> error.getLocked().getInMemory())) {
             return isPastDeadline();
         }
-        deadlineNs = client.router().deadlineNs();
+        extendDeadline();
         return client.nowNs() - locksUntilNs >= 0;
     }
 
     /** The time to live of a lock counts from the start of the transaction, which may be long ago. */
     long ttlMs() {
-        return (client.nowNs() - transaction.startedNs()) / 1_000_000L
-                + client.settings().lockTtlMs(isLarge);
+        long ageMs = (client.nowNs() - transaction.startedNs()) / 1_000_000L;
+        return Math.max(ageMs + client.settings().lockTtlMs(isLarge), minTtlMs);
     }
 
     /** Prewrites all keys. Completes when no request is in progress, also after a failure. */
@@ -162,7 +176,7 @@ final class Prewriter {
         PrewriteRequest.Builder request = request(keys);
         protocol.prepare(request, keys);
         return client.router()
-                .call(route, RegionRequest.newBuilder().setPrewrite(request), deadlineNs)
+                .call(route, RegionRequest.newBuilder().setPrewrite(request), deadlineNs, this::extendDeadline)
                 .thenCompose(result -> {
                     if (result.maybeExecuted()) {
                         maybeExecuted = true;
@@ -185,9 +199,7 @@ final class Prewriter {
                         return awaitLocks(response, backoff).thenCompose(free -> lock(route, keys, protocol, backoff));
                     }
                     protocol.locked(keys, response);
-                    // The deadline applies to progress, not to the whole commit, which may take long for a large
-                    // transaction.
-                    deadlineNs = client.router().deadlineNs();
+                    extendDeadline();
                     return CompletableFuture.completedFuture(true);
                 });
     }

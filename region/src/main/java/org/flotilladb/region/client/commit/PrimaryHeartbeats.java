@@ -6,8 +6,8 @@ import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
 
 /**
- * Extends the time to live of the primary's lock during a commit. Only one heartbeat is in progress at a time.
- * Thread-safe.
+ * Extends the time to live of the primary's lock during a commit. A heartbeat follows the response to the one before,
+ * or the request timeout: on a slow link the response waits for the replication of the rows. Thread-safe.
  */
 final class PrimaryHeartbeats {
     private final RegionClient client;
@@ -22,29 +22,36 @@ final class PrimaryHeartbeats {
 
     synchronized void start() {
         if (timer == null) {
-            schedule();
+            schedule(pauseMs());
         }
     }
 
-    private void schedule() {
-        long pauseNs = client.settings().lockTtlMs() / 3 * 1_000_000L;
-        timer = client.environment().scheduler().schedule(pauseNs, () -> {
-            if (prewriter.isPastDeadline()) {
-                return;
-            }
-            RegionRequest.Builder request = RegionRequest.newBuilder()
-                    .setHeartbeat(HeartbeatRequest.newBuilder()
-                            .setPrimary(prewriter.primary())
-                            .setStartTs(prewriter.startTs())
-                            .setTtlMs(prewriter.ttlMs()));
-            client.callKey(prewriter.primary().toByteArray(), request, client.nowNs() + pauseNs)
-                    .whenComplete((done, failure) -> scheduleNext());
-        });
+    private long pauseMs() {
+        return client.settings().lockTtlMs() / 3;
     }
 
-    private synchronized void scheduleNext() {
+    private void schedule(long delayMs) {
+        timer = client.environment().scheduler().schedule(delayMs * 1_000_000L, this::send);
+    }
+
+    private void send() {
+        if (prewriter.isPastDeadline()) {
+            return;
+        }
+        scheduleNext(client.settings().requestTimeoutMs());
+        RegionRequest.Builder request = RegionRequest.newBuilder()
+                .setHeartbeat(HeartbeatRequest.newBuilder()
+                        .setPrimary(prewriter.primary())
+                        .setStartTs(prewriter.startTs())
+                        .setTtlMs(prewriter.ttlMs()));
+        client.callKey(prewriter.primary().toByteArray(), request, client.nowNs() + pauseMs() * 1_000_000L)
+                .whenComplete((done, failure) -> scheduleNext(pauseMs()));
+    }
+
+    private synchronized void scheduleNext(long delayMs) {
         if (timer != null) {
-            schedule();
+            timer.cancel();
+            schedule(delayMs);
         }
     }
 

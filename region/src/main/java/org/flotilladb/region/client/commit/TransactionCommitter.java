@@ -121,7 +121,8 @@ public final class TransactionCommitter {
     private CompletableFuture<Void> onePhase(Route route, RetryBackoff backoff) {
         RegionRequest.Builder request = RegionRequest.newBuilder()
                 .setPrewrite(prewriter.request(whole).setOnePhase(true).addAllReads(validator.reads()));
-        return client.router().call(route, request, prewriter.deadlineNs()).thenCompose(result -> {
+        var call = client.router().call(route, request, prewriter.deadlineNs(), prewriter::extendDeadline);
+        return call.thenCompose(result -> {
             maybeExecuted |= result.maybeExecuted();
             if (result.failure() != null) {
                 return fail(result.failure());

@@ -70,7 +70,16 @@ public final class RequestRouter {
 
     public CompletableFuture<Result> call(
             Route route, RegionRequest.Builder request, long deadlineNs, long requestTimeoutMs) {
-        Call call = new Call(route, request, deadlineNs, requestTimeoutMs);
+        return start(new Call(route, request, deadlineNs, requestTimeoutMs, () -> {}));
+    }
+
+    /** @param progress runs on any thread when the call takes longer because of a slow transfer that advances */
+    public CompletableFuture<Result> call(
+            Route route, RegionRequest.Builder request, long deadlineNs, Runnable progress) {
+        return start(new Call(route, request, deadlineNs, settings.requestTimeoutMs(), progress));
+    }
+
+    private static CompletableFuture<Result> start(Call call) {
         call.send();
         return call.result;
     }
@@ -78,7 +87,9 @@ public final class RequestRouter {
     private final class Call implements MessageTransport.ResponseHandler {
         private final CompletableFuture<Result> result = new CompletableFuture<>();
         private final RegionRequest.Builder request;
-        private final long deadlineNs;
+        private volatile long deadlineNs;
+        private final long allowedNs;
+        private final Runnable progress;
         private final long requestTimeoutMs;
         private final Route route;
         private long leaderStoreId;
@@ -88,7 +99,10 @@ public final class RequestRouter {
         private RetryBackoff backoff;
         private String lastError = "no response";
 
-        Call(Route route, RegionRequest.Builder request, long deadlineNs, long requestTimeoutMs) {
+        Call(Route route, RegionRequest.Builder request, long deadlineNs, long requestTimeoutMs, Runnable progress) {
+            this.progress = progress;
+            this.allowedNs =
+                    Math.min(deadlineNs - environment.clock().nanoTime(), settings.operationTimeoutMs() * 1_000_000L);
             this.route = route;
             this.request = request;
             this.deadlineNs = deadlineNs;
@@ -200,6 +214,12 @@ public final class RequestRouter {
             }
             leaderStoreId = 0;
             retryOrRegroup();
+        }
+
+        @Override
+        public void onProgress() {
+            deadlineNs = Math.max(deadlineNs, environment.clock().nanoTime() + allowedNs);
+            progress.run();
         }
 
         private static String tooOldMessage(RegionError error) {

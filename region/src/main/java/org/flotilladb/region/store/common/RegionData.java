@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.common;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import java.nio.ByteBuffer;
@@ -64,6 +65,10 @@ public final class RegionData {
     /** Null means no bound. */
     public static byte[] upper(Region region) {
         return MvccKeys.upperBound(region.getEnd().toByteArray());
+    }
+
+    public static ByteString afterAllRows() {
+        return ByteString.copyFrom(LAST_KEY);
     }
 
     /** Deletes all rows of a Region's range. */

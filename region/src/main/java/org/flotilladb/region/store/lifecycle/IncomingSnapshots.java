@@ -37,6 +37,13 @@ public final class IncomingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
     private static final long REQUEST_TIMEOUT_MS = 2000;
     private static final int MAX_FAILURES = 5;
+    private static final MessageTransport.ResponseHandler IGNORED = new MessageTransport.ResponseHandler() {
+        @Override
+        public void onResponse(Envelope response) {}
+
+        @Override
+        public void onFailure(MessageTransport.Failure failure) {}
+    };
 
     private final MemberSettings settings;
     private final KvStore data;
@@ -154,7 +161,7 @@ public final class IncomingSnapshots {
         private ByteString from = ByteString.EMPTY;
         private int failures;
         private volatile boolean dropped;
-        private SnapshotChunkRequest asked;
+        private volatile SnapshotChunkRequest asked;
 
         Incoming(Offer offer, Listener listener) {
             this.offer = offer;
@@ -204,15 +211,25 @@ public final class IncomingSnapshots {
                     .setFamily(Family.forNumber(RegionData.ROWS.get(family).ordinal()))
                     .setFrom(from)
                     .build();
+            request(asked, this);
+        }
+
+        private void request(SnapshotChunkRequest chunk, MessageTransport.ResponseHandler handler) {
             transport.request(
                     offer.address(),
                     Envelope.newBuilder()
                             .setRegionRequest(RegionRequest.newBuilder()
                                     .setContext(Context.newBuilder().setRegionId(offer.regionId()))
-                                    .setSnapshotChunk(asked))
+                                    .setSnapshotChunk(chunk))
                             .build(),
                     REQUEST_TIMEOUT_MS,
-                    this);
+                    handler);
+        }
+
+        /** The sender discards a snapshot without requests. While a chunk crosses a slow link, an empty one keeps it. */
+        @Override
+        public void onProgress() {
+            request(asked.toBuilder().setFrom(RegionData.afterAllRows()).build(), IGNORED);
         }
 
         @Override
