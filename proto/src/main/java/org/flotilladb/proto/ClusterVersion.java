@@ -27,8 +27,11 @@ public final class ClusterVersion {
     /** Commits over several Regions that are decided by their prewrites. An older release would roll their locks back. */
     public static final int ASYNC_COMMIT = 2;
 
+    /** Requests for a safe point and for the compaction of a Store. */
+    public static final int COMPACTION = 3;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 2;
+    public static final int HIGHEST = 3;
 
     private ClusterVersion() {}
 }

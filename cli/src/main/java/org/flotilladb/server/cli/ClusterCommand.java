@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.CliException;
@@ -173,6 +174,12 @@ final class ClusterCommand implements Callable<Integer> {
         }
     }
 
+    @Command(description = "Free the disk space of dropped and deleted rows now, without the retention time.")
+    int compact() throws SQLException {
+        out().println(call("FLOTILLA_COMPACT"));
+        return 0;
+    }
+
     @Command(description = "Cancel an operator. Its completed steps remain.")
     int cancel(@Parameters(paramLabel = "OPERATOR") long operator) throws SQLException {
         if (!Boolean.parseBoolean(call("FLOTILLA_CANCEL_OPERATOR", operator))) {
@@ -214,7 +221,7 @@ final class ClusterCommand implements Callable<Integer> {
 
     /** Calls an SQL function and returns its result, or null. */
     private String call(String function, Object... arguments) throws SQLException {
-        String marks = ", ?".repeat(arguments.length).substring(2);
+        String marks = String.join(", ", Collections.nCopies(arguments.length, "?"));
         try (Connection connection = open();
                 PreparedStatement statement = connection.prepareStatement("CALL " + function + "(" + marks + ")")) {
             for (int i = 0; i < arguments.length; i++) {

@@ -23,6 +23,7 @@ import org.flotilladb.proto.SafePointStatus;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
+import org.flotilladb.region.client.CompactionClient;
 import org.flotilladb.region.client.ConsistencyCheckClient;
 import org.flotilladb.region.client.OrphanedLockScanner;
 import org.flotilladb.region.client.TransactionClient;
@@ -39,10 +40,13 @@ final class RegionClusterAdmin implements ClusterAdmin {
 
     /** Longer than the limit of a check, after which a Store ends it. */
     private static final long CHECK_TIMEOUT_MS = 120_000;
+    /** The transaction that asks for a compaction has itself begun a moment before it. */
+    private static final long OWN_TRANSACTION_MS = 1000;
 
     private final AdminClient client;
     private final ConsistencyCheckClient checks;
     private final OrphanedLockScanner locks;
+    private final CompactionClient compactions;
     private final KeySpace keySpace;
 
     /** @param keySpace of the same cluster; it stores some of the settings */
@@ -51,6 +55,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
         this.client = client.placement().steering();
         this.checks = new ConsistencyCheckClient(client, CHECK_TIMEOUT_MS);
         this.locks = new OrphanedLockScanner(client);
+        this.compactions = new CompactionClient(client);
     }
 
     @Override
@@ -236,6 +241,30 @@ final class RegionClusterAdmin implements ClusterAdmin {
     @Override
     public boolean cancelOperator(long operatorId) {
         return BlockingCalls.await(client.cancelOperator(operatorId));
+    }
+
+    @Override
+    public String compact() {
+        ListStoresResponse all = BlockingCalls.await(client.stores());
+        // The Stores of an embedded database send none.
+        boolean haveHeartbeats = all.getStoresList().stream().anyMatch(StoreStatus::getHeard);
+        List<String> running = new ArrayList<>();
+        List<String> silent = new ArrayList<>();
+        for (StoreStatus status : all.getStoresList()) {
+            StoreState state = status.getStore().getState();
+            if (state != StoreState.STORE_GONE && state != StoreState.STORE_REMOVED) {
+                boolean isSilent = haveHeartbeats
+                        && status.getSilentMs() >= all.getSettings().getSilentAfterMs();
+                (isSilent ? silent : running).add(status.getStore().getAddress());
+            }
+        }
+        long wanted = BlockingCalls.await(compactions.compact(running));
+        long reached = BlockingCalls.await(client.stores()).getSafePoint().getSafePoint();
+        return "Compacted " + running.size() + (running.size() == 1 ? " Store." : " Stores.")
+                + (silent.isEmpty() ? "" : " Skipped, because they do not respond: " + String.join(", ", silent) + ".")
+                + ((wanted - reached) >> TIMESTAMP_LOGICAL_BITS > OWN_TRANSACTION_MS
+                        ? " An open transaction keeps the rows that were deleted after " + time(reached) + "."
+                        : "");
     }
 
     @Override

@@ -55,6 +55,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_MERGE", AdminFunctions.class, "merge"),
             new Function("FLOTILLA_CHECK_REGION", AdminFunctions.class, "checkRegion"),
             new Function("FLOTILLA_CANCEL_OPERATOR", AdminFunctions.class, "cancelOperator"),
+            new Function("FLOTILLA_COMPACT", AdminFunctions.class, "compact"),
             new Function("FLOTILLA_DRAIN", AdminFunctions.class, "drain"),
             new Function("FLOTILLA_UNDRAIN", AdminFunctions.class, "undrain"),
             new Function("FLOTILLA_PREPARE_RESTART", AdminFunctions.class, "prepareRestart"),

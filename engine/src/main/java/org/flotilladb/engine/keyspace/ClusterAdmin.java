@@ -53,6 +53,9 @@ public interface ClusterAdmin {
     /** Cancels an operator. Returns false if it is not running. */
     boolean cancelOperator(long operatorId);
 
+    /** Returns the disk space of deleted rows now, and waits for that. The result tells the administrator what was done. */
+    String compact();
+
     /** Sets the desired state of a Store. */
     void setStoreState(long storeId, WantedState state);
 

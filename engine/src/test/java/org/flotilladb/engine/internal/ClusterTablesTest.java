@@ -283,6 +283,7 @@ class ClusterTablesTest {
                 "SELECT * FROM FLOTILLA_CHECK()",
                 "SELECT * FROM FLOTILLA_CHECK('T')",
                 "CALL FLOTILLA_CANCEL_OPERATOR(5)",
+                "CALL FLOTILLA_COMPACT()",
                 "CALL FLOTILLA_DRAIN('1a')",
                 "CALL FLOTILLA_UNDRAIN('1a')",
                 "CALL FLOTILLA_PREPARE_RESTART('1a')",

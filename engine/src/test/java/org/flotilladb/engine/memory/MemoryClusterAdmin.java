@@ -162,6 +162,12 @@ final class MemoryClusterAdmin implements ClusterAdmin {
     }
 
     @Override
+    public String compact() {
+        recordCommand("compact");
+        return "Compacted.";
+    }
+
+    @Override
     public void setStoreState(long storeId, WantedState state) {
         recordCommand(Long.toHexString(storeId) + " " + state);
     }

@@ -33,6 +33,10 @@ final class SafePointCoordinator {
      * Region.
      */
     private static final int MOVES_IN_RETENTION = 2;
+    /** The time between two moves while Stores wait for one to free much space. */
+    private static final long WANTED_MOVE_NS = 15_000 * MS;
+    /** Each transaction that is open at a forced safe point has been announced after this time. */
+    private static final long ANNOUNCED_NS = 3000 * MS;
     /** The status reports a Region that has not confirmed the safe point after this time. */
     private static final long LATE_NS = 10_000 * MS;
     /** Announcements of further clients are ignored. Their transactions may fail because their snapshot is too old. */
@@ -60,6 +64,13 @@ final class SafePointCoordinator {
     private long passedNs;
     private long movedNs;
     private long nextPassNs;
+    /** The lowest safe point that a Store has asked for; without meaning once it is reached. */
+    private long wanted;
+    /** The highest safe point that an administrator has asked for, and {@link #listenedNs} at that time. */
+    private long forced;
+
+    private long forcedAtNs;
+    private long forcedSettled;
 
     private record Announcement(long startTs, String client, long receivedAtNs) {}
 
@@ -87,6 +98,7 @@ final class SafePointCoordinator {
         passedNs = leadsSinceNs;
         movedNs = leadsSinceNs;
         nextPassNs = leadsSinceNs;
+        forcedAtNs = 0;
         announcements.clear();
         resolved.clear();
     }
@@ -132,7 +144,15 @@ final class SafePointCoordinator {
                 resolved.add(range.getStart().toByteArray(), range.getEnd().toByteArray());
             }
         }
+        if (request.getWanted() > state.safePoint() && (wanted <= state.safePoint() || request.getWanted() < wanted)) {
+            wanted = request.getWanted();
+        }
+        if (request.getForced() > forced && request.getForced() <= last.getAsLong()) {
+            forced = request.getForced();
+            forcedAtNs = listenedNs;
+        }
         return SafePointResponse.newBuilder()
+                .setForcedSettled(forcedSettled)
                 .setSafePoint(state.safePoint())
                 .setClosedSafePoint(state.closedSafePoint())
                 .setLeaderId(leaderId ^ leadsSinceNs)
@@ -164,11 +184,25 @@ final class SafePointCoordinator {
             if (resolved.isComplete()) {
                 propose(PlacementEntry.newBuilder().setClosedSafePoint(state.safePoint()));
             }
-        } else if (listenedNs > silenceNs()
-                && nowNs - movedNs > retentionMs() * MS / MOVES_IN_RETENTION
-                && next() > state.safePoint()) {
+        } else if (listenedNs > silenceNs()) {
+            move(nowNs);
+        }
+    }
+
+    private void move(long nowNs) {
+        boolean isForced = forced > forcedSettled && listenedNs - forcedAtNs > ANNOUNCED_NS;
+        long next = next(isForced ? forced : 0);
+        long pauseNs = retentionMs() * MS / MOVES_IN_RETENTION;
+        if (wanted > state.safePoint() && next >= wanted) {
+            pauseNs = Math.min(pauseNs, WANTED_MOVE_NS);
+        }
+        boolean belowForced = isForced && state.safePoint() < forced;
+        if (next > state.safePoint() && (belowForced || nowNs - movedNs > pauseNs)) {
             movedNs = nowNs;
-            propose(PlacementEntry.newBuilder().setSafePoint(next()));
+            propose(PlacementEntry.newBuilder().setSafePoint(next));
+        } else if (isForced && (!belowForced || oldest().receivedAtNs > forcedAtNs)) {
+            // An announcement that is not repeated is of a client that has ended, and expires soon.
+            forcedSettled = forced;
         }
     }
 
@@ -181,11 +215,13 @@ final class SafePointCoordinator {
      * The highest possible safe point. Without requests for timestamps it stays constant, so that idle Regions can
      * hibernate.
      */
-    private long next() {
+    private long next(long atLeast) {
         long old = now.getAsLong() - TimestampFormat.of(retentionMs(), 0);
-        long wanted = Math.min(old, last.getAsLong());
+        // The last commit may have a timestamp that is one above the last allocated one.
+        long newest = last.getAsLong() + (wanted > last.getAsLong() ? 1 : 0);
+        long next = Math.max(Math.min(old, newest), atLeast);
         Announcement oldest = oldest();
-        return oldest == null ? wanted : Math.min(wanted, oldest.startTs - 1);
+        return oldest == null ? next : Math.min(next, oldest.startTs - 1);
     }
 
     private Announcement oldest() {

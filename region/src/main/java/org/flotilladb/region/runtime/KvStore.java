@@ -39,6 +39,10 @@ public interface KvStore extends KvReader, AutoCloseable {
     /** The approximate size in bytes of {@code [start, end)} in the WRITE and DEFAULT families. */
     long approximateSizeBytes(byte[] start, byte[] end);
 
+    default DataCompactor compactor() {
+        return DataCompactor.NONE;
+    }
+
     /**
      * Starts to collect rows from a Raft snapshot, separately from the data. An earlier collection with this name is
      * deleted. One other thread at a time may use the collection.

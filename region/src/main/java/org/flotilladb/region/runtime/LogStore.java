@@ -48,6 +48,19 @@ public interface LogStore extends AutoCloseable {
      */
     boolean giveRoomBack();
 
+    /** Like {@link #giveRoomBack}, also for little space. */
+    default boolean giveAllRoomBack() {
+        return giveRoomBack();
+    }
+
+    /**
+     * A number that grows with the durable writes, also across restarts. It falls only if the disk loses them. -1 if
+     * this store has no such number.
+     */
+    default long durablePosition() {
+        return -1;
+    }
+
     /** The number of fsyncs by {@link #write} and {@link #sync}. */
     long syncCount();
 

@@ -75,6 +75,9 @@ final class InboundMessages {
 
     private void handle(RaftBatch batch, String senderAddress) {
         if (cluster.isOther(batch.getFromStore())) {
+            if (!messages.accepts(batch)) {
+                return;
+            }
             regions.hibernation().heard(batch.getFromStore(), batch.getLife());
             regions.disk().heard(batch.getFromStore(), batch.getDiskFull());
             cluster.updateAddress(batch.getFromStore(), senderAddress);

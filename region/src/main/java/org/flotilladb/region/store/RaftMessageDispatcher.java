@@ -44,6 +44,7 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
     private final ReplicaRegistry regions;
     private final StoreCounters counters;
     private final long incarnation;
+    private final SetBackDetector setBacks;
     private final TreeMap<String, RaftBatch.Builder> batches = new TreeMap<>();
     private final TreeMap<String, Integer> batchBytes = new TreeMap<>();
     private long invalidMessages;
@@ -59,7 +60,9 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
             PlacementHost placement,
             ReplicaRegistry regions,
             StoreCounters counters,
+            SetBackDetector setBacks,
             long incarnation) {
+        this.setBacks = setBacks;
         this.incarnation = incarnation;
         this.counters = counters;
         this.settings = settings;
@@ -67,6 +70,11 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
         this.cluster = cluster;
         this.placement = placement;
         this.regions = regions;
+    }
+
+    /** See {@link SetBackDetector#accepts}. */
+    boolean accepts(RaftBatch batch) {
+        return setBacks.accepts(batch);
     }
 
     /** Returns the message if a group of this Store must process it, or null if it was handled here or dropped. */
@@ -402,6 +410,7 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
         batch.setFromStore(cluster.storeId())
                 .setLife(incarnation)
                 .setDiskFull(regions.disk().isFull());
+        setBacks.describe(address, batch);
         transport.send(address, Envelope.newBuilder().setRaft(batch).build());
     }
 }

@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.maintenance.SpaceReclaimer;
 import org.flotilladb.region.store.read.NewestRequests;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.PendingCommand;
@@ -55,6 +56,7 @@ final class RequestDispatcher {
     private final PlacementConnection cluster;
     private final TimestampLimit limit;
     private final StoreCounters counters;
+    private final SpaceReclaimer space;
     private final Supplier<String> whyStopped;
 
     /**
@@ -72,7 +74,9 @@ final class RequestDispatcher {
             PlacementHost placement,
             PlacementConnection cluster,
             StoreCounters counters,
+            SpaceReclaimer space,
             Supplier<String> whyStopped) {
+        this.space = space;
         this.loop = loop;
         this.maxQueued = settings.maxQueued();
         this.clock = clock;
@@ -140,6 +144,10 @@ final class RequestDispatcher {
                 answer.accept(RegionErrors.stopped(regionId, stoppedNow));
                 return;
             }
+            if (request.hasCompactStore()) {
+                answer.accept(limit.allows(request) ? space.compact(request.getCompactStore()) : unallocated());
+                return;
+            }
             RegionPeer peer = regions.get(regionId);
             if (peer == null || !peer.isInitialized()) {
                 Region successor = regions.merges().successor(regionId);
@@ -147,8 +155,7 @@ final class RequestDispatcher {
                 return;
             }
             if (!limit.allows(request)) {
-                answer.accept(RegionErrors.notReady(
-                        "the request has a timestamp that the Placement Driver may not have allocated yet"));
+                answer.accept(unallocated());
                 return;
             }
             if (peer.serving()) {
@@ -158,6 +165,11 @@ final class RequestDispatcher {
                     new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
             touch.accept(peer);
         });
+    }
+
+    private static RegionResponse unallocated() {
+        return RegionErrors.notReady(
+                "the request has a timestamp that the Placement Driver may not have allocated yet");
     }
 
     /** Executes an instruction of the Placement Driver. The driver sees the result in a later Region heartbeat. */

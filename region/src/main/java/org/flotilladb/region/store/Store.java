@@ -48,6 +48,7 @@ import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
 import org.flotilladb.region.store.maintenance.RangeDeleter;
 import org.flotilladb.region.store.maintenance.RegionMaintenance;
 import org.flotilladb.region.store.maintenance.SafePointPropagator;
+import org.flotilladb.region.store.maintenance.SpaceReclaimer;
 import org.flotilladb.region.store.maintenance.SplitChecker;
 import org.flotilladb.region.store.maintenance.StaleLockResolver;
 import org.flotilladb.region.store.read.NewestReader;
@@ -74,7 +75,6 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private static final int BEAT_EVERY_TICKS = 10;
     private static final int COMPACT_EVERY_TICKS = 20;
     private static final int DISK_EVERY_TICKS = 5;
-    private static final int FREE_SPACE_EVERY_TICKS = 3000;
     /** Is notified once when the Store stops because of a failure. */
     public interface FailureListener {
         void failed(RuntimeException cause);
@@ -105,6 +105,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final LogSyncer syncer;
     private final RoundProcessor rounds;
     private final LogTruncator truncator;
+    private final SpaceReclaimer space;
+    private final SetBackDetector setBacks;
     private final StopState stop = new StopState();
 
     private final ReadSample readSample = new ReadSample();
@@ -175,10 +177,12 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 settings.failPoints());
         watch = new RegionMaintenance(
                 settings, clock, regions, work, safePoints, counters, cluster, cluster::executeInstructions);
+        setBacks = new SetBackDetector(logs, data, cluster, this::groupRecords, life);
         RaftMessageDispatcher messages =
-                new RaftMessageDispatcher(settings, transport, cluster, placement, regions, counters, life);
+                new RaftMessageDispatcher(settings, transport, cluster, placement, regions, counters, setBacks, life);
         regions.connect(messages, watch);
         health.connect(regions, messages);
+        space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
         requests = new RequestDispatcher(
                 loop,
                 settings,
@@ -190,10 +194,11 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 placement,
                 cluster,
                 counters,
+                space,
                 stop::reason);
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, placement, regions, messages, syncer);
-        truncator = new LogTruncator(resources, placement, regions, background);
+        truncator = new LogTruncator(resources, placement, regions);
         inbound = new InboundMessages(
                 resources, loop, cluster, regions, messages, rounds::now, this::touch, stop::isRunning);
         stop.onFailure(List.of(
@@ -279,12 +284,17 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         if (ticks % COMPACT_EVERY_TICKS == 0) {
             truncator.truncate();
         }
-        if (ticks % FREE_SPACE_EVERY_TICKS == 0) {
-            truncator.freeSpace();
-        }
+        space.tick();
+        setBacks.tick();
         if (ticks % DISK_EVERY_TICKS == 0) {
             regions.disk().check();
         }
+    }
+
+    private List<Region> groupRecords() {
+        List<Region> records = new ArrayList<>(List.of(placement.record()));
+        regions.all().forEach(peer -> records.add(peer.region()));
+        return records;
     }
 
     /** Handles rows that a background task could not read. Any thread. */

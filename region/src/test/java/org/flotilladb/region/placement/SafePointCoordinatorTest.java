@@ -10,6 +10,7 @@ import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.SafePointRequest;
+import org.flotilladb.proto.SafePointResponse;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -170,5 +171,55 @@ class SafePointCoordinatorTest {
             confirm(state.safePoint());
         }
         assertEquals(lastMs, safePointMs());
+    }
+
+    private void retainTenMinutes() {
+        apply(PlacementEntry.newBuilder()
+                .setSettings(PlacementSettings.newBuilder().setRetentionMs(600_000))
+                .build());
+    }
+
+    /** Lets a Store repeat its request each second, and returns the last response. */
+    private SafePointResponse ask(SafePointRequest.Builder request, int seconds, Runnable eachSecond) {
+        for (int i = 0; i < seconds; i++) {
+            points.resolved(request.build());
+            eachSecond.run();
+            live(1000);
+            confirm(state.safePoint());
+        }
+        return points.resolved(request.build());
+    }
+
+    @Test
+    void wantedSafePointFollowsRetentionTimeClosely() {
+        retainTenMinutes();
+        live(310_000);
+        // A commit may be one above the last allocated timestamp.
+        lastMs = nowMs;
+        long dropTs = TimestampFormat.of(nowMs, 1);
+        ask(SafePointRequest.newBuilder().setWanted(dropTs), 599, () -> {});
+        assertTrue(state.safePoint() < dropTs);
+        ask(SafePointRequest.newBuilder().setWanted(dropTs), 20, () -> {});
+        assertEquals(dropTs, state.closedSafePoint());
+    }
+
+    @Test
+    void forcedSafePointIgnoresRetentionTimeButNotOpenTransactions() {
+        retainTenMinutes();
+        live(40_000);
+        long startMs = nowMs - 5000;
+        long first = TimestampFormat.of(nowMs, 0);
+        assertEquals(
+                first,
+                ask(SafePointRequest.newBuilder().setForced(first), 6, () -> announce(startMs))
+                        .getForcedSettled());
+        assertEquals(TimestampFormat.of(startMs, 0) - 1, state.safePoint());
+        // The client has ended without a word.
+        long second = TimestampFormat.of(nowMs, 0);
+        assertEquals(
+                second,
+                ask(SafePointRequest.newBuilder().setForced(second), 35, () -> {})
+                        .getForcedSettled());
+        assertEquals(second, state.safePoint());
     }
 }

@@ -51,6 +51,7 @@ class KilledClientsTest {
             "COMMIT_MERGE",
             "REFUSE_MERGE",
             "REMOVE_RANGE",
+            "COMPACT_STORE",
             "REGION_HEARTBEAT",
             "REGISTER_STORE",
             "JOIN",

@@ -46,6 +46,7 @@ class DyingClientTest {
             "PREPARE_MERGE",
             "COMMIT_MERGE",
             "REFUSE_MERGE",
+            "COMPACT_STORE",
             "REMOVE_RANGE");
 
     /** Requests to the Placement Driver from Stores, and single admin commands, which belong to no transaction. */

@@ -402,8 +402,9 @@ class InvalidMessageTest {
             int[] answers = new int[1];
             for (int i = 0; i < EACH; i++) {
                 // Splits and membership changes with invented ids would be carried out if their other fields are valid.
-                RegionRequest.Builder request =
-                        filledCommand(RegionRequest.newBuilder(), List.of("split", "change_peers", "merge"));
+                // So would the removal of a range, after a compaction has moved the safe point.
+                RegionRequest.Builder request = filledCommand(
+                        RegionRequest.newBuilder(), List.of("split", "change_peers", "merge", "compact_store"));
                 int store = random.nextInt(STORES);
                 request.setContext(context(region, stores.get(store).storeId()));
                 nodes.get(store).execute(() -> stores.get(store).region(request.build(), response -> answers[0]++));

@@ -153,6 +153,11 @@ public final class AdminFunctions {
         return onCluster(connection, cluster -> cluster.cancelOperator(operatorId));
     }
 
+    /** {@code CALL FLOTILLA_COMPACT()}: returns the disk space of deleted rows without waiting for the retention time. */
+    public static String compact(Connection connection) throws SQLException {
+        return onCluster(connection, cluster -> cluster.compact());
+    }
+
     /**
      * {@code CALL FLOTILLA_DRAIN(store)}: moves all leaders and peers to other Stores, so that this one can be stopped
      * permanently.

@@ -71,6 +71,8 @@ public final class AutonomousTransactions {
     void raise(byte[] key, long minimum) {
         run(transaction -> {
             if (StoredNumber.of(transaction.get(key)) < minimum) {
+                // H2 removes the primary key of a table that it drops, which must work on a full disk.
+                transaction.makesRoom();
                 transaction.put(key, StoredNumber.toBytes(minimum));
             }
             return minimum;

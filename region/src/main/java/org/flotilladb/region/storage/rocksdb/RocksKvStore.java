@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.flotilladb.region.runtime.DataCompactor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.rocksdb.BlockBasedTableConfig;
@@ -63,6 +64,7 @@ public final class RocksKvStore implements KvStore {
     private final AtomicBoolean damaged = new AtomicBoolean();
 
     private final SstStaging collections;
+    private final RocksCompactor compactor;
     private final List<RocksObject> owned = new ArrayList<>();
 
     /** Opens or creates the database. */
@@ -139,6 +141,20 @@ public final class RocksKvStore implements KvStore {
         for (int i = 0; i < FAMILIES.length; i++) {
             handles[i] = opened.get(i + 1);
         }
+        compactor = new RocksCompactor(
+                db,
+                List.of(handles),
+                new RocksCompactor.Host(
+                        users,
+                        this::approximateSizeBytes,
+                        () -> files == null ? Long.MAX_VALUE : files.toFile().getUsableSpace(),
+                        () -> !compacts || damaged.get(),
+                        e -> refused("compact", e)));
+    }
+
+    @Override
+    public DataCompactor compactor() {
+        return compactor;
     }
 
     private static long writeBufferBytes(Family family) {
@@ -335,10 +351,12 @@ public final class RocksKvStore implements KvStore {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        compactor.cancel();
         if (!users.close()) {
             return;
         }
+        compactor.close();
         freed = true;
         for (ColumnFamilyHandle handle : handles) {
             handle.close();
@@ -520,6 +538,10 @@ public final class RocksKvStore implements KvStore {
                 ColumnFamilyHandle handle = handles[change.family.ordinal()];
                 if (change.end != null) {
                     batch.deleteRange(handle, change.key, change.end);
+                    if (change.family == Family.WRITE) {
+                        // Rows are deleted in all their families at once.
+                        compactor.noteGarbage(change.key, change.end, approximateSizeBytes(change.key, change.end));
+                    }
                 } else if (change.value == null) {
                     batch.delete(handle, change.key);
                 } else {

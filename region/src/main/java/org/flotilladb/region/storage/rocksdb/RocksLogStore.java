@@ -3,7 +3,6 @@ package org.flotilladb.region.storage.rocksdb;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +16,6 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Env;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
@@ -57,6 +55,9 @@ public final class RocksLogStore implements LogStore {
     }
 
     private final String where;
+    /** Null if the database uses another environment. */
+    private final Path files;
+
     private final Cache cache = DataMemory.newCache(CACHE_BYTES);
     private final Options options;
     private final RocksDB db;
@@ -73,6 +74,7 @@ public final class RocksLogStore implements LogStore {
     private volatile byte[] mergedUpTo;
 
     private final AtomicLong syncs = new AtomicLong();
+    private final AtomicLong durableSequence = new AtomicLong();
     private final SyncedLogPosition mark;
     private final CloseGuard users;
 
@@ -109,6 +111,7 @@ public final class RocksLogStore implements LogStore {
 
     private RocksLogStore(Path directory, Env env, long writeBufferBytes, boolean acceptsLoss) {
         where = directory.toString();
+        files = env == null ? directory : null;
         users = new CloseGuard("log", where);
         minDeadBytes = 4 * writeBufferBytes;
         partBytes = 8 * writeBufferBytes;
@@ -135,6 +138,7 @@ public final class RocksLogStore implements LogStore {
             closeOptions();
             throw RocksErrors.of("open", where, e);
         }
+        durableSequence.set(db.getLatestSequenceNumber());
         try {
             mark = env == null ? SyncedLogPosition.open(directory, db.getLatestSequenceNumber(), acceptsLoss) : null;
         } catch (StorageException e) {
@@ -308,7 +312,13 @@ public final class RocksLogStore implements LogStore {
         if (mark != null) {
             mark.raise(sequence);
         }
+        durableSequence.accumulateAndGet(sequence, Math::max);
         syncs.incrementAndGet();
+    }
+
+    @Override
+    public long durablePosition() {
+        return durableSequence.get();
     }
 
     /**
@@ -318,13 +328,22 @@ public final class RocksLogStore implements LogStore {
      */
     @Override
     public boolean giveRoomBack() {
+        return compactPart(minDeadBytes);
+    }
+
+    @Override
+    public boolean giveAllRoomBack() {
+        return compactPart(minDeadBytes / 16);
+    }
+
+    private boolean compactPart(long deadBytes) {
         int slot = users.enter();
         try {
             byte[] from = mergedUpTo;
-            if (from == null && !isWorthMerging()) {
+            if (from == null && !isWorthMerging(deadBytes)) {
                 return false;
             }
-            byte[] end = endOfPart(from);
+            byte[] end = RocksCompactor.endOfPart(db.getLiveFilesMetaData(), from, partBytes);
             db.compactRange(db.getDefaultColumnFamily(), from, end, beside);
             mergedUpTo = end;
             return end != null;
@@ -335,28 +354,18 @@ public final class RocksLogStore implements LogStore {
         }
     }
 
-    private boolean isWorthMerging() throws RocksDBException {
+    private boolean isWorthMerging(long deadBytes) throws RocksDBException {
         long filesBytes = db.getLongProperty("rocksdb.total-sst-files-size");
-        return filesBytes >= minDeadBytes && filesBytes - liveBytes() >= Math.max(minDeadBytes, filesBytes / 4);
-    }
-
-    /**
-     * The last key of the files that contain the next {@link #partBytes} after a key, or null if there are no more
-     * files.
-     */
-    private byte[] endOfPart(byte[] from) {
-        List<LiveFileMetaData> files = db.getLiveFilesMetaData().stream()
-                .filter(file -> from == null || Arrays.compareUnsigned(file.largestKey(), from) > 0)
-                .sorted((a, b) -> Arrays.compareUnsigned(a.largestKey(), b.largestKey()))
-                .toList();
-        long bytes = 0;
-        for (LiveFileMetaData file : files) {
-            bytes += file.size();
-            if (bytes >= partBytes) {
-                return file.largestKey();
-            }
+        if (filesBytes < deadBytes) {
+            return false;
         }
-        return null;
+        long liveBytes = liveBytes();
+        // RocksDB would reject all writes after a flush without space.
+        long neededBytes = RocksCompactor.SPARE_BYTES
+                + db.getLongProperty("rocksdb.cur-size-all-mem-tables")
+                + Math.min(liveBytes, partBytes);
+        return filesBytes - liveBytes >= Math.max(deadBytes, filesBytes / 4)
+                && (files == null || files.toFile().getUsableSpace() >= neededBytes);
     }
 
     private long liveBytes() {

@@ -111,6 +111,7 @@ public final class TimestampLimit {
                                 request.getPrewrite().getMinCommitTs()));
             case COMMIT ->
                 newer(request.getCommit().getStartTs(), request.getCommit().getCommitTs());
+            case COMPACT_STORE -> request.getCompactStore().getTimestamp();
             case ROLLBACK -> request.getRollback().getStartTs();
             case CHECK_STATUS ->
                 newer(

@@ -35,6 +35,7 @@ public final class DiskSpaceGuard {
     private boolean halfReserveUsed;
 
     private long writtenSinceCheck;
+    private long usableBytes = Long.MAX_VALUE;
 
     /**
      * @param addresses the address of each Store
@@ -50,6 +51,7 @@ public final class DiskSpaceGuard {
     public void check() {
         writtenSinceCheck = 0;
         long usable = settings.usableBytes().getAsLong();
+        usableBytes = usable;
         if (usable < settings.minUsableBytes()) {
             if (full == null) {
                 LOG.warn("Rejecting writes: the disk has only {} bytes of free space", usable);
@@ -78,6 +80,11 @@ public final class DiskSpaceGuard {
     /** Whether the free space is below the reserve. Other Stores receive this with every message. */
     public boolean isFull() {
         return full != null;
+    }
+
+    /** Deletions may use half of the reserve. The removal of their rows may then use most of the rest. */
+    boolean hasRoomForGarbageCollection() {
+        return usableBytes >= settings.minUsableBytes() / 8;
     }
 
     /** Records whether another Store has less free space than its reserve. */

@@ -173,6 +173,11 @@ final class PeerContext implements StoreContext {
         return regions.disk().writeRejection(region, bytes, bringsRows);
     }
 
+    @Override
+    public boolean hasRoomForGarbageCollection() {
+        return regions.disk().hasRoomForGarbageCollection();
+    }
+
     // ---- the peers of the Store ------------------------------------------------------------------------------------
 
     @Override

@@ -144,6 +144,10 @@ public final class RangeDeleter {
             if (removed) {
                 peer.droppedRanges.remove(range);
                 counters.rangeRemoved();
+                // Each large object is a range of its own, so thousands may be due.
+                if (SafePointPropagator.mayPropose(peer)) {
+                    look(peer, clock.nanoTime());
+                }
             } else {
                 peer.droppedRanges.postpone(range, clock.nanoTime() + AGAIN_NS);
             }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.ReadRange;
@@ -59,6 +60,8 @@ public final class SafePointPropagator {
     /** The same for a Region with unreadable rows, where every scan fails. */
     private static final long DAMAGED_AGAIN_NS = 60_000 * MS;
 
+    private static final long STALLED_NS = 120_000 * MS;
+
     private final Clock clock;
     private final PlacementConnection cluster;
     private final SplitChecker.Work work;
@@ -76,6 +79,17 @@ public final class SafePointPropagator {
     private long safePoint;
     private long closed;
     private long reportedTo;
+    /** The lowest safe point that a Region has wanted since the last request. */
+    private long wanted = Long.MAX_VALUE;
+    /** The safe point that an administrator wants, and the last such one that the Placement Driver has settled. */
+    private long forced;
+
+    private long forcedSettled;
+    /** Each Region is scanned at this safe point or a later one, however few of its versions are obsolete. */
+    private long sweepsAt;
+
+    private long advancedNs;
+
     private volatile boolean isStopped;
 
     public SafePointPropagator(
@@ -107,6 +121,10 @@ public final class SafePointPropagator {
             return;
         }
         SafePointRequest.Builder request = SafePointRequest.newBuilder().setSafePoint(safePoint);
+        if (cluster.clusterVersion() >= ClusterVersion.COMPACTION) {
+            request.setWanted(wanted == Long.MAX_VALUE ? 0 : wanted).setForced(forced > forcedSettled ? forced : 0);
+        }
+        wanted = Long.MAX_VALUE;
         TreeMap<Long, Long> reported = new TreeMap<>();
         unreported.values().removeIf(peer -> !isResolved(peer));
         for (RegionPeer peer : unreported.values()) {
@@ -141,6 +159,10 @@ public final class SafePointPropagator {
             return;
         }
         closed = Math.max(closed, answer.getClosedSafePoint());
+        if (answer.getForcedSettled() >= forced && forced > forcedSettled) {
+            forcedSettled = forced;
+            sweepsAt = Math.min(forced, answer.getSafePoint());
+        }
         if (answer.getSafePoint() > safePoint) {
             safePoint = answer.getSafePoint();
             unreported.clear();
@@ -161,6 +183,30 @@ public final class SafePointPropagator {
         reportedTo = answer.getLeaderId();
     }
 
+    /**
+     * Starts to remove what is obsolete at a timestamp, as far as open transactions allow it. Returns whether that is
+     * complete in the Regions that this Store leads.
+     */
+    boolean collectNow(long timestamp) {
+        if (timestamp > forced) {
+            forced = timestamp;
+            advancedNs = clock.nanoTime();
+        }
+        return timestamp <= forcedSettled
+                && regions.all().stream().filter(RegionPeer::serving).allMatch(this::isCollected);
+    }
+
+    private boolean isCollected(RegionPeer peer) {
+        return sweepsAt == 0
+                || (peer.safePoint.progress.isSwept(peer.region(), sweepsAt)
+                        && peer.droppedRanges.firstDropAfter(0) > sweepsAt);
+    }
+
+    /** Whether nothing has been removed or scanned for a long time since {@link #collectNow}. */
+    boolean isStalled() {
+        return clock.nanoTime() - advancedNs > STALLED_NS;
+    }
+
     // ---- one Region ------------------------------------------------------------------------------------------------
 
     /** Starts the next step for a Region that this Store leads. Called periodically. */
@@ -168,6 +214,8 @@ public final class SafePointPropagator {
         SafePointProgress progress = peer.safePoint.progress;
         if (mayPropose(peer)) {
             drops.look(peer, nowNs);
+            wanted = Math.min(wanted, peer.droppedRanges.firstDropAfter(safePoint));
+            wanted = Math.min(wanted, progress.wantedAfter(safePoint, peer.load()));
             if (peer.droppedRanges.takeOverflow()) {
                 progress.forget();
             }
@@ -185,16 +233,17 @@ public final class SafePointPropagator {
         } else if (closed < safePoint && !progress.isResolved(region, safePoint)) {
             StaleLockResolver.Walk walk = new StaleLockResolver.Walk(work.data(), region, safePoint);
             begin(peer, true, () -> readLocks(peer, region, safePoint, walk));
-        } else if (progress.wantsSweep(region, peer.load(), nowNs)) {
-            long changes = peer.load().changes();
+        } else if (progress.wantsSweep(region, peer.load(), nowNs)
+                || (sweepsAt > 0 && region.getClosedSafePoint() >= sweepsAt && !progress.isSwept(region, sweepsAt))) {
+            progress.sweepBegins(peer.load());
             VersionCollector walk = new VersionCollector(
                     work.data(), RegionData.lower(region), RegionData.upper(region), region.getClosedSafePoint());
-            begin(peer, false, () -> sweep(peer, region, walk, changes));
+            begin(peer, false, () -> sweep(peer, region, walk));
         }
     }
 
     /** Log entries that are committed while the Region is being merged might be lost. */
-    private static boolean mayPropose(RegionPeer peer) {
+    static boolean mayPropose(RegionPeer peer) {
         return peer.serving() && !peer.mergeState.keepsLog();
     }
 
@@ -293,7 +342,7 @@ public final class SafePointPropagator {
 
     // ---- garbage collection ----------------------------------------------------------------------------------------
 
-    private void sweep(RegionPeer peer, Region region, VersionCollector walk, long changes) {
+    private void sweep(RegionPeer peer, Region region, VersionCollector walk) {
         read(peer, region, walk::step, (Old old) -> {
             boolean same = peer.region().getEpoch().getRangeVersion()
                     == region.getEpoch().getRangeVersion();
@@ -301,7 +350,7 @@ public final class SafePointPropagator {
             if (!same || !mayPropose(peer)) {
                 ended(peer, clock.nanoTime() + AGAIN_NS);
             } else if (old.removals().isEmpty()) {
-                continueSweep(peer, region, walk, changes, IDLE_PAUSE_NS);
+                continueSweep(peer, region, walk, IDLE_PAUSE_NS);
             } else {
                 RegionEntry.Builder entry = RegionEntry.newBuilder()
                         .addAllWrites(old.removals())
@@ -310,7 +359,7 @@ public final class SafePointPropagator {
                 propose(peer, entry, done -> {
                     if (done) {
                         counters.removed(old.keys());
-                        continueSweep(peer, region, walk, changes, PAUSE_NS);
+                        continueSweep(peer, region, walk, PAUSE_NS);
                     } else {
                         ended(peer, clock.nanoTime() + AGAIN_NS);
                     }
@@ -319,12 +368,13 @@ public final class SafePointPropagator {
         });
     }
 
-    private void continueSweep(RegionPeer peer, Region region, VersionCollector walk, long changes, long pauseNs) {
+    private void continueSweep(RegionPeer peer, Region region, VersionCollector walk, long pauseNs) {
+        advancedNs = clock.nanoTime();
         if (walk.isOver()) {
-            peer.safePoint.progress.swept(region, region.getClosedSafePoint(), walk.left(), changes, clock.nanoTime());
+            peer.safePoint.progress.swept(region, walk, clock.nanoTime());
             ended(peer, 0);
         } else {
-            work.scheduler().schedule(pauseNs, () -> sweep(peer, region, walk, changes));
+            work.scheduler().schedule(pauseNs, () -> sweep(peer, region, walk));
         }
     }
 

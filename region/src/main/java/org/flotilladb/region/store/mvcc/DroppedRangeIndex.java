@@ -45,6 +45,15 @@ public final class DroppedRangeIndex {
         return null;
     }
 
+    /** The lowest timestamp of a drop above this one, or {@link Long#MAX_VALUE}. */
+    public long firstDropAfter(long timestamp) {
+        long first = Long.MAX_VALUE;
+        for (Note note : ranges.values()) {
+            first = note.range.dropTs() > timestamp ? Math.min(first, note.range.dropTs()) : first;
+        }
+        return first;
+    }
+
     /** Postpones a range whose rows could not be deleted, so that others come first. */
     public void postpone(DroppedRange dropped, long notBeforeNs) {
         ranges.computeIfPresent(dropped.start(), (start, note) -> new Note(note.range, notBeforeNs));

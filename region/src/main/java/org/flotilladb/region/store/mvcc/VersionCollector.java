@@ -44,6 +44,7 @@ public final class VersionCollector {
     private int kept;
     private boolean newestStays;
     private long left;
+    private Deletions deletions = Deletions.NONE;
 
     private List<KeyWrite> found = new ArrayList<>();
     private long bytes;
@@ -59,6 +60,15 @@ public final class VersionCollector {
      * @param dropped dropped ranges, whose rows the search has skipped and which are deleted as a whole
      */
     public record Old(List<KeyWrite> removals, long bytes, long keys, List<DroppedRange> dropped) {}
+
+    /** The deletions above the safe point, with the lowest and the highest of their commit timestamps. */
+    public record Deletions(long count, long firstTs, long lastTs) {
+        public static final Deletions NONE = new Deletions(0, Long.MAX_VALUE, 0);
+
+        Deletions plus(long commitTs) {
+            return new Deletions(count + 1, Math.min(firstTs, commitTs), Math.max(lastTs, commitTs));
+        }
+    }
 
     /**
      * @param lower the inclusive lower bound, in the form of stored keys
@@ -81,6 +91,10 @@ public final class VersionCollector {
     /** The number of versions that a later safe point will make removable. */
     public long left() {
         return left;
+    }
+
+    public Deletions deletions() {
+        return deletions;
     }
 
     /** Searches the next part of the range. */
@@ -129,6 +143,7 @@ public final class VersionCollector {
             prefixLength = MvccKeys.prefixLength(at);
         }
         if (MvccKeys.commitTs(at) > safePoint) {
+            deletions = WriteRecord.isDelete(record) ? deletions.plus(MvccKeys.commitTs(at)) : deletions;
             newestStays = kept++ == 0 ? !WriteRecord.isDelete(record) && !WriteRecord.isLock(record) : newestStays;
         } else if (seen || WriteRecord.isLock(record)) {
             remove(at, record);

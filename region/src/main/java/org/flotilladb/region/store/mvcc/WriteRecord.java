@@ -94,6 +94,11 @@ public final class WriteRecord {
         return record[0] == DELETE;
     }
 
+    /** Like {@link #isDelete(byte[])}, without a copy. */
+    public static boolean isDelete(ByteString record) {
+        return !record.isEmpty() && record.byteAt(0) == DELETE;
+    }
+
     /** Whether the version drops a range that starts at its key. The value is the end of the range. */
     public static boolean isDrop(byte[] record) {
         return record[0] == DROP;

@@ -187,6 +187,16 @@ final class EntryApplier implements StateMachine {
         } else if (!peer.witness.isHere()) {
             write(command.getWritesList(), batch);
             peer.load().removed(command.getRemovedBytes(), command.getRemovedKeys());
+            if (command.getRemovedBytes() > 0) {
+                store.data()
+                        .compactor()
+                        .noteGarbage(
+                                command.getWrites(0).getKey().toByteArray(),
+                                command.getWrites(command.getWritesCount() - 1)
+                                        .getKey()
+                                        .toByteArray(),
+                                command.getRemovedBytes());
+            }
         }
         return response;
     }
@@ -244,8 +254,7 @@ final class EntryApplier implements StateMachine {
     private void removeRange(ReadRange range, KvBatch batch) {
         RegionData.delete(batch, range);
         peer.droppedRanges.removed(range);
-        // The size of the removed rows is unknown: the Region must be measured again.
-        peer.load().becomes(peer.load().size(), false);
+        peer.load().rangeRemoved();
     }
 
     private RegionResponse applySplit(SplitRequest split, KvBatch batch) {

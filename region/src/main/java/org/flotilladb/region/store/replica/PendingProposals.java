@@ -117,7 +117,7 @@ public final class PendingProposals {
             List<LatchedKey> keys,
             RegionResponse response) {
         RegionEntry entry = builder.setEpoch(peer.region().getEpoch()).build();
-        RegionResponse refusal = submit(entry.toByteArray(), change, bringsRows);
+        RegionResponse refusal = submit(entry, change, bringsRows);
         if (refusal != null) {
             release(keys);
             command.answer.accept(refusal);
@@ -136,12 +136,13 @@ public final class PendingProposals {
     }
 
     /** Passes an entry to the Raft group. Returns the error if it is not accepted, or null. */
-    private RegionResponse submit(byte[] entry, ConfChange change, boolean bringsRows) {
+    private RegionResponse submit(RegionEntry command, ConfChange change, boolean bringsRows) {
+        byte[] entry = command.toByteArray();
         if (entry.length > MAX_ENTRY_BYTES) {
             return RegionErrors.tooLarge(entry.length, MAX_ENTRY_BYTES);
         }
         String full = store.writeRejection(peer.region(), entry.length, bringsRows);
-        if (full != null) {
+        if (full != null && !makesRoom(command)) {
             return RegionErrors.diskFull(full);
         }
         try {
@@ -154,6 +155,13 @@ public final class PendingProposals {
         } catch (ProposalDroppedException e) {
             return RegionErrors.busy("Region " + peer.region().getId() + ": " + e.getMessage());
         }
+    }
+
+    /** Whether the entry is a step of garbage collection that is worth its space on a full disk. */
+    private boolean makesRoom(RegionEntry command) {
+        return PeerSafePoint.isMove(command)
+                || command.hasRemoveRange()
+                || (command.getRemovedBytes() > 0 && store.hasRoomForGarbageCollection());
     }
 
     private void release(List<LatchedKey> keys) {

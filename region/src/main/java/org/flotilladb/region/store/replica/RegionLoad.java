@@ -8,6 +8,7 @@ import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except
@@ -77,7 +78,13 @@ public final class RegionLoad {
     private Size size = Size.NONE;
     private Size written = Size.NONE;
     private boolean measured;
+    private boolean awaitsCompaction;
     private long changes;
+    private long deletions;
+    /** Of the values that are stored apart from their versions, since this peer was opened. */
+    private long largeBytes;
+
+    private long largeValues;
     private Size rest = Size.NONE;
     private boolean waiting;
     private long dividesAfterNs;
@@ -99,6 +106,9 @@ public final class RegionLoad {
             if (!write.getDelete() && (version || write.getFamily() == Family.FAMILY_DEFAULT)) {
                 bytes += write.getKey().size() + write.getValue().size();
                 keys += version ? 1 : 0;
+                deletions += version && WriteRecord.isDelete(write.getValue()) ? 1 : 0;
+                largeBytes += version ? 0 : write.getValue().size();
+                largeValues += version ? 0 : 1;
             }
         }
         if (bytes > 0) {
@@ -116,6 +126,17 @@ public final class RegionLoad {
     /** The number of writes applied on this Store. Its growth limits how many versions may have become obsolete. */
     public long changes() {
         return changes;
+    }
+
+    /** The number of rows whose deletion was applied on this Store. */
+    long deletions() {
+        return deletions;
+    }
+
+    /** Estimates what so many deleted rows occupy. They may be the few large rows among many small ones. */
+    long bytesOfRows(long rows) {
+        long ofLarge = largeValues == 0 ? 0 : Math.min(rows, largeValues) * (largeBytes / largeValues);
+        return Math.min(size.bytes, Math.max(ofLarge, rows * (size.bytes / Math.max(1, size.keys))));
     }
 
     public Size size() {
@@ -142,6 +163,20 @@ public final class RegionLoad {
         size = other;
         measured = isMeasured;
         rest = Size.NONE;
+    }
+
+    /** The size of the removed rows is unknown: the Region must be measured again. */
+    void rangeRemoved() {
+        becomes(size, false);
+        awaitsCompaction = true;
+    }
+
+    /** Repeats the measurement after {@link #rangeRemoved}, because the files contained the removed rows until now. */
+    public void filesCompacted() {
+        if (awaitsCompaction) {
+            awaitsCompaction = false;
+            becomes(size, false);
+        }
     }
 
     /** Disables splits by size until the Region has grown by this amount and by half of its present size. */

@@ -2,6 +2,8 @@ package org.flotilladb.region.store.replica;
 
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.store.maintenance.SafePointPropagator;
+import org.flotilladb.region.store.mvcc.VersionCollector;
+import org.flotilladb.region.store.mvcc.VersionCollector.Deletions;
 
 /**
  * The progress of garbage collection in one Region that this Store leads, maintained by {@link SafePointPropagator}. Used by
@@ -14,6 +16,13 @@ public final class SafePointProgress {
     private static final long SMALL_KEYS = 4096;
     /** After a day a Region is scanned even if few versions are obsolete, so that deleted rows do not stay on disk. */
     private static final long MAX_SCAN_INTERVAL_NS = 86_400_000_000_000L;
+
+    /** Deleted rows of this size are worth a scan of any Region. */
+    private static final long WORTH_SCAN_BYTES = 16L << 20;
+    /** The estimate of that size may be wrong each time, so such scans have this distance. */
+    private static final long MIN_SCAN_INTERVAL_NS = 20_000_000_000L;
+    /** Deleted rows of this size are worth an earlier move of the safe point. */
+    private static final long WORTH_MOVE_BYTES = 1L << 20;
 
     private boolean busy;
     private long lookAgainNs;
@@ -29,6 +38,10 @@ public final class SafePointProgress {
     private long left;
 
     private long changesBefore;
+    private Deletions leftDeletions = Deletions.NONE;
+    private long deletionsBefore;
+    private long changesAtBegin;
+    private long deletionsAtBegin;
 
     /** Whether a step is running for this Region, or its next step is not due yet. */
     public boolean rests(long nowNs) {
@@ -69,19 +82,41 @@ public final class SafePointProgress {
             return region.getClosedSafePoint() > 0;
         }
         long obsolete = left + load.changes() - changesBefore;
+        long deletedBytes = load.bytesOfRows(leftDeletions.count() + load.deletions() - deletionsBefore);
         return region.getClosedSafePoint() > sweptAt
                 && obsolete > 0
                 && (load.size().keys() < SMALL_KEYS
                         || obsolete >= load.size().keys() / OBSOLETE_PART
-                        || nowNs - sweptNs > MAX_SCAN_INTERVAL_NS);
+                        || nowNs - sweptNs
+                                > (deletedBytes < WORTH_SCAN_BYTES ? MAX_SCAN_INTERVAL_NS : MIN_SCAN_INTERVAL_NS));
+    }
+
+    /** Whether the Region, with its present range, has no obsolete version at or below the safe point. */
+    public boolean isSwept(Region region, long safePoint) {
+        return sweptAt >= safePoint && sweptRange == region.getEpoch().getRangeVersion();
+    }
+
+    /** The lowest safe point above this one that starts to free many deleted rows, or {@link Long#MAX_VALUE}. */
+    public long wantedAfter(long safePoint, RegionLoad load) {
+        return leftDeletions.lastTs() > safePoint && load.bytesOfRows(leftDeletions.count()) >= WORTH_MOVE_BYTES
+                ? Math.max(leftDeletions.firstTs(), safePoint + 1)
+                : Long.MAX_VALUE;
+    }
+
+    /** Notes the counters at the start of a scan. They apply when the scan is complete. */
+    public void sweepBegins(RegionLoad load) {
+        changesAtBegin = load.changes();
+        deletionsAtBegin = load.deletions();
     }
 
     /** Records that all obsolete versions up to the Region's closed safe point have been removed. */
-    public void swept(Region region, long safePoint, long kept, long changesAtBegin, long nowNs) {
-        sweptAt = safePoint;
+    public void swept(Region region, VersionCollector scan, long nowNs) {
+        sweptAt = region.getClosedSafePoint();
         sweptRange = region.getEpoch().getRangeVersion();
-        left = kept;
+        left = scan.left();
+        leftDeletions = scan.deletions();
         changesBefore = changesAtBegin;
+        deletionsBefore = deletionsAtBegin;
         sweptNs = nowNs;
     }
 }

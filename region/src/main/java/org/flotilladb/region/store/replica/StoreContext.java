@@ -66,6 +66,11 @@ public interface StoreContext {
      */
     String writeRejection(Region region, long bytes, boolean bringsRows);
 
+    /** Whether the disk takes entries that remove versions, although it may reject all other writes. */
+    default boolean hasRoomForGarbageCollection() {
+        return true;
+    }
+
     /** Requests a timestamp from the Placement Driver. The callback runs in the loop, or never. */
     void freshTimestamp(LongConsumer callback);
 
