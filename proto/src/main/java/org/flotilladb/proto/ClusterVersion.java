@@ -33,6 +33,9 @@ public final class ClusterVersion {
     /** Clusters whose founders have found each other by discovery. */
     public static final int DISCOVERY = 3;
 
+    /** Requests for a safe point and for the compaction of a Store. */
+    public static final int COMPACTION = 3;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 3;
 
