@@ -92,7 +92,11 @@ final class MemberChanges {
                     plan.transferTo(),
                     plan.reason());
         } else {
-            LOG.info("Changing the members of the Placement Driver: {}: {}", plan.reason(), plan);
+            List<String> changes = plan.changes().stream()
+                    .map(change ->
+                            change.getKind() + " peer " + change.getPeer().getId())
+                    .toList();
+            LOG.info("Changing the members of the Placement Driver: {}: {}", plan.reason(), changes);
         }
         ChangeMembersRequest request = ChangeMembersRequest.newBuilder()
                 .setConfVersion(state.members().getEpoch().getConfVersion())

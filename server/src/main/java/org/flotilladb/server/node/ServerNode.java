@@ -142,7 +142,7 @@ public final class ServerNode implements AutoCloseable {
     private ServerNode(NodeOptions wanted, NodeLimits limits, Consumer<String> fatal, Consumer<String> notice) {
         PeersList.check(wanted.peers());
         replacesLost = wanted.replaceLost() || wanted.ephemeral();
-        security = wanted.security();
+        security = wanted.security().withClusterNames(wanted.discovery().names());
         if (!wanted.discovery().isOn()) {
             address(wanted);
         }

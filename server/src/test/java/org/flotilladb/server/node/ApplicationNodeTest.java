@@ -321,7 +321,12 @@ class ApplicationNodeTest {
                 replaced.setReplaceLost(true);
                 replaced.setPeers(String.join(",", peers));
                 try (Connection connection = replaced.getConnection()) {
-                    assertEquals("1", value(connection, "SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'UP' AND ADDRESS = '" + listen + "'"));
+                    assertEquals(
+                            "1",
+                            value(
+                                    connection,
+                                    "SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'UP' AND ADDRESS = '" + listen
+                                            + "'"));
                 }
             }
         } finally {

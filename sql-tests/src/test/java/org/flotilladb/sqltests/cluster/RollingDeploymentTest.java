@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.server.cli.certs.CertificateRequest;
 import org.flotilladb.server.cli.certs.ClusterCertificates;
@@ -142,11 +141,8 @@ class RollingDeploymentTest {
 
     @BeforeEach
     void foundBank() throws Exception {
-        String hosts = IntStream.rangeClosed(1, 3 * ROUNDS + 20)
-                .mapToObj(i -> ",127.0.26." + i)
-                .collect(Collectors.joining());
         new ClusterCertificates(folder.resolve("certs"), Clock.systemUTC())
-                .issue(List.of(CertificateRequest.forNode(NAME + hosts)), 90, false);
+                .issue(List.of(CertificateRequest.forNode(NAME)), 90, false);
         Instance first = launch(3).get(0);
         first.ask("CREATE TABLE accounts (id INT PRIMARY KEY, balance BIGINT)");
         first.ask("CREATE TABLE transfers (id BIGINT PRIMARY KEY)");

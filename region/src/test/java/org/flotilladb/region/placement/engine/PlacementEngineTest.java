@@ -59,8 +59,8 @@ class PlacementEngineTest {
                 assertTrue(
                         kind == PlacementOperator.Kind.MERGE
                                 || kind == PlacementOperator.Kind.READ_REPLICA
-|| kind == PlacementOperator.Kind.HAND_OVER
-|| kind == PlacementOperator.Kind.STANDBY
+                                || kind == PlacementOperator.Kind.HAND_OVER
+                                || kind == PlacementOperator.Kind.STANDBY
                                 || kinds.getOrDefault(kind.name(), 0) > 0,
                         "no seed has needed an operator of kind " + kind.name());
             }

@@ -53,7 +53,7 @@ public final class NodeSecurity {
      * @param addresses the names by which the nodes find each other, each as {@code host} or {@code host:port}
      */
     public NodeSecurity withClusterNames(List<String> addresses) {
-        return certificates == null
+        return certificates == null || addresses.isEmpty()
                 ? this
                 : new NodeSecurity(new TlsCertificates(certificates.files(), addresses), insecure, initialPassword);
     }
