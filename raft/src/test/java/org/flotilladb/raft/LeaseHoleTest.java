@@ -189,8 +189,8 @@ class LeaseHoleTest {
             group.deliver(Message.to(1, MessageType.HEARTBEAT_RESP)
                     .from(3)
                     .term(group.node(1).term())
-                    .replicaLease(
-                            ReplicaLease.of(ReplicaLease.Kind.GIVE_BACK, granted[0].incarnation(), granted[0].number()))
+                    .replicaLease(ReplicaLease.of(
+                            ReplicaLease.Kind.GIVE_BACK, granted[0].incarnation(), granted[0].number() + 1))
                     .build());
         }
         group.peer(1).propose("new");
