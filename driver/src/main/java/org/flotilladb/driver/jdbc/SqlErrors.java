@@ -55,6 +55,7 @@ final class SqlErrors {
                 e instanceof SQLNonTransientConnectionException
                         ? e
                         : new SQLNonTransientConnectionException(e.getMessage(), state, e.getErrorCode(), e);
+            case "90098" -> new SQLNonTransientConnectionException(e.getMessage(), "08003", e.getErrorCode(), e);
             case "08006" ->
                 e instanceof SQLTransientConnectionException
                         ? e

@@ -13,6 +13,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.h2.message.DbException;
 
 /**
@@ -21,6 +22,7 @@ import org.h2.message.DbException;
  */
 public final class BlockingCalls {
     private static final long CHECK_INTERVAL_MS = 500;
+    private static final long LOST_AFTER_MS = 3000;
     /** The last Error that has ended a task of a client. */
     private static volatile Error lastError;
 
@@ -99,13 +101,14 @@ public final class BlockingCalls {
         boolean interrupted = false;
         ResponseWait.begin(response);
         try {
-            while (true) {
+            for (long waitedMs = CHECK_INTERVAL_MS; ; waitedMs += CHECK_INTERVAL_MS) {
                 try {
                     return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
                 } catch (TimeoutException e) {
                     if (lastError != before) {
                         throw new ExecutionException(lastError);
                     }
+                    failIfResponseMayBeLost(waitedMs);
                 } catch (InterruptedException e) {
                     if (isInterruptible) {
                         throw e;
@@ -117,6 +120,15 @@ public final class BlockingCalls {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+    }
+
+    /** A Store in this process fails its requests after an Error, but may lack the memory for that too. */
+    private static void failIfResponseMayBeLost(long waitedMs) throws ExecutionException {
+        long sentNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMs + LOST_AFTER_MS);
+        Error error = waitedMs < LOST_AFTER_MS ? null : ThreadScheduler.errorSince(sentNs);
+        if (error != null) {
+            throw new ExecutionException(error);
         }
     }
 

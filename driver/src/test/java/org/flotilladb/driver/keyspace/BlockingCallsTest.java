@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BlockingCallsTest {
@@ -36,6 +37,22 @@ class BlockingCallsTest {
             Throwable failure =
                     assertThrows(ExecutionException.class, commit::get).getCause();
             assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, ((KeySpaceException) failure).kind());
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void fullHeapInTaskOfStoreEndsLaterWaitForCommit() {
+        try (ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
+            CompletableFuture<Error> failed = new CompletableFuture<>();
+            scheduler.onError(failed::complete);
+            scheduler.execute(() -> {
+                throw new OutOfMemoryError("in a test");
+            });
+            failed.join();
+            KeySpaceException e =
+                    assertThrows(KeySpaceException.class, () -> BlockingCalls.awaitOutcome(new CompletableFuture<>()));
+            assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, e.kind());
         }
     }
 

@@ -6,12 +6,15 @@ import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import org.flotilladb.engine.SqlSession;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -60,6 +63,22 @@ public class OutOfMemoryTest {
             }
             default -> throw new OutOfMemoryError("in a test");
         }
+    }
+
+    /** Called from SQL. */
+    public static int commitAndExhaust(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("INSERT INTO T VALUES (2)");
+        }
+        connection.commit();
+        return exhaust("DIRECT");
+    }
+
+    @Test
+    void statementThatHasCommittedIsNotReportedAsRolledBack() throws SQLException {
+        run(here, "CREATE ALIAS LATE FOR '" + OutOfMemoryTest.class.getName() + ".commitAndExhaust'");
+        assertEquals("08007", fails(here, "CALL LATE()").getSQLState());
+        check(idle, "SELECT MAX(ID) FROM T", "2");
     }
 
     @ParameterizedTest

@@ -75,10 +75,17 @@ public final class SqlErrorConverter {
      * @param undone whether nothing was committed since the statement began
      */
     public static SQLException outOfMemory(boolean undone, SQLException e) {
+        if (!undone) {
+            return new SQLException(
+                    "The Java heap was full after the statement had begun to commit, so its outcome is unknown: check the data"
+                            + " before you repeat it, and increase the heap (-Xmx).",
+                    "08007",
+                    ErrorCode.OUT_OF_MEMORY,
+                    e);
+        }
         return new SQLException(
-                "The Java heap is too small for this statement, and its transaction was rolled back"
-                        + (undone ? "" : ", except for the changes that the statement had committed before")
-                        + ": read fewer rows at a time, set LAZY_QUERY_EXECUTION=TRUE, or increase the heap (-Xmx).",
+                "The Java heap is too small for this statement, and its transaction was rolled back: read fewer rows at a time,"
+                        + " set LAZY_QUERY_EXECUTION=TRUE, or increase the heap (-Xmx).",
                 "53200",
                 ErrorCode.OUT_OF_MEMORY,
                 e);

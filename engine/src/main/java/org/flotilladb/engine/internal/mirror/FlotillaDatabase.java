@@ -264,7 +264,10 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
         synchronized (this) {
             if (closed) {
-                throw DbException.get(ErrorCode.DATABASE_IS_CLOSED).getSQLException();
+                throw new SQLException(
+                        "The database " + name + " has been closed: open another connection.",
+                        "08003",
+                        ErrorCode.DATABASE_IS_CLOSED);
             }
             known = mirror;
             if (known == null || known.retired()) {

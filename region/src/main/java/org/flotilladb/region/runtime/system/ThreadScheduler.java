@@ -14,6 +14,11 @@ import org.slf4j.LoggerFactory;
 public final class ThreadScheduler implements Scheduler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadScheduler.class);
 
+    /** The last lack of memory or stack in a task of this process. It is noted without an allocation, which might fail too. */
+    private static volatile VirtualMachineError lastError;
+
+    private static volatile long lastErrorNs;
+
     private final ScheduledThreadPoolExecutor pool;
 
     private volatile Consumer<Error> onError = error -> {};
@@ -34,6 +39,12 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
         onError = listener;
     }
 
+    /** Returns the last lack of memory or stack in a task of any scheduler since a time, or null. It may have lost a response. */
+    public static VirtualMachineError errorSince(long sinceNs) {
+        VirtualMachineError error = lastError;
+        return error != null && lastErrorNs - sinceNs >= 0 ? error : null;
+    }
+
     @Override
     public void execute(Runnable task) {
         pool.execute(guarded(task));
@@ -50,6 +61,10 @@ public final class ThreadScheduler implements Scheduler, AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
+                if (e instanceof VirtualMachineError lack) {
+                    lastErrorNs = System.nanoTime();
+                    lastError = lack;
+                }
                 LOG.error("Scheduled task failed", e);
                 if (e instanceof Error error) {
                     onError.accept(error);
