@@ -7,10 +7,12 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.CallerThread;
 import org.flotilladb.proto.netty.ClientSecurity;
+import org.flotilladb.proto.netty.NettyThreads;
 
 /**
  * The entry point of this package for {@code Driver}, {@code FlotillaDataSource} and the command line: opens
@@ -47,6 +49,8 @@ public final class DatabaseAccess {
     public static void driverDeregistered() {
         try (CallerThread caller = CallerThread.enter()) {
             OpenDatabases.endUnused();
+            TimerThread.endWhenIdle();
+            NettyThreads.awaitSharedThread();
         }
     }
 

@@ -30,6 +30,11 @@ public final class TimerThread {
 
     private TimerThread() {}
 
+    /** From now on the thread ends as soon as it has no timeout, because a container checks the threads of a stopped application. */
+    public static void endWhenIdle() {
+        Holder.EXECUTOR.setKeepAliveTime(1, TimeUnit.MILLISECONDS);
+    }
+
     /** Runs a task after a delay, unless the returned future is cancelled. The task must not block, because others wait for the thread. */
     public static Future<?> after(long delayMs, Runnable task) {
         return Holder.EXECUTOR.schedule(task, delayMs, TimeUnit.MILLISECONDS);

@@ -6,6 +6,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.HashedWheelTimer;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.InternalThreadLocalMap;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.CallerThread;
@@ -54,6 +55,20 @@ public final class NettyThreads implements AutoCloseable {
 
     HashedWheelTimer timer() {
         return timer;
+    }
+
+    /**
+     * Waits up to two seconds until the thread that Netty uses after the end of an event loop has ended. It cannot end once its class loader
+     * loads no more classes.
+     */
+    public static void awaitSharedThread() {
+        try {
+            // An event loop that is still ending would start the thread later.
+            GlobalEventExecutor.INSTANCE.execute(() -> {});
+            GlobalEventExecutor.INSTANCE.awaitInactivity(2, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     @Override

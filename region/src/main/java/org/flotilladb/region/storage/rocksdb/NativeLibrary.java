@@ -89,6 +89,12 @@ final class NativeLibrary {
             }
         } catch (StorageException e) {
             throw e;
+        } catch (IllegalCallerException e) {
+            throw refused(
+                    "Cannot load RocksDB's native library (" + e.getMessage()
+                            + "): start Java with --enable-native-access=ALL-UNNAMED, or on"
+                            + " the module path with --enable-native-access=rocksdbjni.",
+                    e);
         } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
             throw refused(
                     "Cannot load RocksDB's native library (" + e.getMessage() + "): it is extracted into " + parent
