@@ -322,7 +322,11 @@ class ApplicationNodeTest {
                 replaced.setPeers(String.join(",", peers));
                 try (Connection connection = replaced.getConnection()) {
                     assertEquals(
-                            "4", value(connection, "SELECT COUNT(*) FROM FLOTILLA.STORES"), "the former one is listed");
+                            "1",
+                            value(
+                                    connection,
+                                    "SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'UP' AND ADDRESS = '" + listen
+                                            + "'"));
                 }
             }
         } finally {

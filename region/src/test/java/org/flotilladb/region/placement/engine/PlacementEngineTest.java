@@ -55,10 +55,12 @@ class PlacementEngineTest {
         if (seeds >= SEEDS) {
             for (PlacementOperator.Kind kind : PlacementOperator.Kind.values()) {
                 // Merges are switched off by default: see MergeCheckTest. The model has no applications: see
-                // ReadDemandTest.
+                // ReadDemandTest. Its Stores announce no end and are not ephemeral: see DeploymentSimulationTest.
                 assertTrue(
                         kind == PlacementOperator.Kind.MERGE
                                 || kind == PlacementOperator.Kind.READ_REPLICA
+                                || kind == PlacementOperator.Kind.HAND_OVER
+                                || kind == PlacementOperator.Kind.STANDBY
                                 || kinds.getOrDefault(kind.name(), 0) > 0,
                         "no seed has needed an operator of kind " + kind.name());
             }
