@@ -1,6 +1,5 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.FlotillaDataSource;
 import static org.flotilladb.server.node.JoiningNodesTest.value;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,6 +20,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Forward;
 import org.flotilladb.proto.PlacementRequest;
@@ -179,7 +179,7 @@ class SlowNetworkTest {
         String url = "jdbc:flotilla:node:" + folder.resolve("app") + ";LISTEN=127.0.0.1:" + ports.get(3)
                 + ";DATABASE=main;JOIN=" + three.get(0);
         try (FlotillaDataSource source = new FlotillaDataSource(url, "", "");
- Connection application = source.getConnection()) {
+                Connection application = source.getConnection()) {
             String leader = value(connection, "SELECT s.ADDRESS FROM FLOTILLA.STORES s ORDER BY LEADERS DESC LIMIT 1");
             links.get(three.indexOf(leader)).cut = sender -> !three.contains(sender.getAddress());
             assertEquals("1", value(application, "INSERT INTO files VALUES (1, 1, X'00')"));
