@@ -21,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,13 +32,23 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class FullDiskTest {
     private static final int SIZE_MB = 1700;
+    private static final int SMALL_MB = 300;
 
     /** @param leftMb the free space when other files fill the disk */
     @ParameterizedTest(name = "{0}, {1} MB left")
     @CsvSource({"file, 700", "file, 0", "server, 700", "server, 0"})
     void fullDiskRejectsWritesUntilSpaceIsFree(String kind, int leftMb, @TempDir Path folder) throws Exception {
+        workOnDisk(SIZE_MB, kind, leftMb, folder);
+    }
+
+    @Test
+    void dropReturnsSpaceOfSmallDiskThatItsTableHasFilled(@TempDir Path folder) throws Exception {
+        workOnDisk(SMALL_MB, "drop", 0, folder);
+    }
+
+    private static void workOnDisk(int sizeMb, String kind, int leftMb, Path folder) throws Exception {
         List<String> mounted = new ArrayList<>(List.of(
-                "unshare", "-Urm", "sh", "-c", "mount -t tmpfs -o size=" + SIZE_MB + "m tmpfs \"$0\" && exec \"$@\""));
+                "unshare", "-Urm", "sh", "-c", "mount -t tmpfs -o size=" + sizeMb + "m tmpfs \"$0\" && exec \"$@\""));
         mounted.add(folder.toString());
         try (JavaProcess probe = JavaProcess.start(folder, with(mounted, List.of("true")), line -> {})) {
             assumeTrue(probe.waitFor(30_000) == 0, "this user may not mount a file system");
@@ -79,6 +90,10 @@ class FullDiskTest {
                 try (ClusterProcesses cluster = ClusterProcesses.start(disk, 1)) {
                     run(disk, cluster.url("main"), leftMb);
                 }
+            } else if (arguments[0].equals("drop")) {
+                try (Connection connection = DriverManager.getConnection("jdbc:flotilla:file:" + disk.resolve("db"))) {
+                    new Work(disk, connection).fillAndDrop();
+                }
             } else {
                 run(disk, "jdbc:flotilla:file:" + disk.resolve("db"), leftMb);
             }
@@ -103,7 +118,8 @@ class FullDiskTest {
             long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(15);
             while (System.nanoTime() < untilNs) {
                 assertEquals(rows, count(connection));
-                assertEquals("53100", tryInsert().getSQLState());
+                // The Store frees the space of its own log, which takes some more rows.
+                assertEquals("53100", insertUntilRejected().getSQLState());
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
             }
             try (Connection other = DriverManager.getConnection(url)) {
@@ -121,6 +137,15 @@ class FullDiskTest {
 
         private long usableMb() throws IOException {
             return Files.getFileStore(disk).getUsableSpace() / MB;
+        }
+
+        private void fillAndDrop() throws Exception {
+            connection.createStatement().execute("CREATE TABLE t (id INT PRIMARY KEY, noise VARBINARY(1000000))");
+            assertEquals("53100", insertUntilRejected().getSQLState());
+            connection.createStatement().execute("DROP TABLE t");
+            while (usableMb() < SMALL_MB * 2 / 3) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+            }
         }
 
         private void fill(Path ballast, int leftMb) throws IOException {

@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class RocksKvStore implements KvStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksKvStore.class);
     private static final Family[] FAMILIES = Family.values();
+    private static final long MAX_WAL_BYTES = 256L << 20;
+    private static final int WAL_SHARE_OF_DISK = 32;
 
     static {
         NativeLibrary.load();
@@ -101,7 +103,7 @@ public final class RocksKvStore implements KvStore {
                 .setCreateMissingColumnFamilies(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
-                .setMaxTotalWalSize(256L << 20)
+                .setMaxTotalWalSize(maxWalBytes(files))
                 // Without stalls: an open cursor keeps its write buffers, so a writer could wait for its own cursor.
                 .setWriteBufferManager(own(new WriteBufferManager(memory.writeBufferBytes(), cache, false)))
                 .setMaxBackgroundJobs(2)
@@ -155,6 +157,17 @@ public final class RocksKvStore implements KvStore {
     @Override
     public DataCompactor compactor() {
         return compactor;
+    }
+
+    /**
+     * The rows of a flush take their space a second time until the write-ahead log ends. On a small disk that would use up
+     * the reserve, which DROP and the compaction need.
+     */
+    private static long maxWalBytes(Path files) {
+        long diskBytes = files == null
+                ? 0
+                : files.toAbsolutePath().resolveSibling("").toFile().getTotalSpace();
+        return diskBytes == 0 ? MAX_WAL_BYTES : Math.min(MAX_WAL_BYTES, diskBytes / WAL_SHARE_OF_DISK);
     }
 
     private static long writeBufferBytes(Family family) {
