@@ -47,7 +47,7 @@ public final class ClusterJoin implements MessageTransport.ResponseHandler {
     private String asked;
 
     /** The time limit is over. The cluster may accept the node later. */
-    static final class NotAcceptedException extends NodeStartException {
+    public static final class NotAcceptedException extends NodeStartException {
         private static final long serialVersionUID = 1L;
 
         NotAcceptedException(String message) {

@@ -36,7 +36,7 @@ public record DiscoverySettings(List<String> names, long expected, long timeoutM
         return sockets().stream().map(DiscoverySettings::text).toList();
     }
 
-    List<InetSocketAddress> sockets() {
+    public List<InetSocketAddress> sockets() {
         Set<InetSocketAddress> all = new LinkedHashSet<>();
         for (String name : names) {
             int colon = name.lastIndexOf(':');

@@ -22,7 +22,7 @@ public record ListenAddress(String listen, String advertise) {
      *
      * @return the possible addresses, the best one first; empty if the answer does not show any yet
      */
-    List<ListenAddress> complete(List<InetSocketAddress> instances) {
+    public List<ListenAddress> complete(List<InetSocketAddress> instances) {
         if (listen.isEmpty()) {
             return ofThisMachine(instances).stream()
                     .map(DiscoverySettings::text)

@@ -1,4 +1,4 @@
-package org.flotilladb.server.node.join;
+package org.flotilladb.server.node;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,12 +23,16 @@ import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.store.cluster.ClusterDiscovery;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.join.ClusterJoin;
+import org.flotilladb.server.node.join.DiscoverySettings;
+import org.flotilladb.server.node.join.ListenAddress;
+import org.flotilladb.server.node.join.NodeStartException;
 
 /**
  * The start of a node with discovery. The lobby finds the address of the node, and holds its port until the Store runs. Other nodes learn
  * there whether they may found a cluster with this one. One thread at a time calls its methods, except for {@link #waitsFor}.
  */
-public final class NodeLobby implements AutoCloseable {
+final class NodeLobby implements AutoCloseable {
     /** The cluster may have ended or moved in this time, so the search then begins again. */
     private static final long JOIN_ATTEMPT_MS = 15_000;
 
@@ -46,7 +50,7 @@ public final class NodeLobby implements AutoCloseable {
     private volatile NettyServer server;
 
     /** @param notice receives a message every few seconds while the node waits */
-    public NodeLobby(DiscoverySettings settings, NettyThreads threads, NodeSecurity security, Consumer<String> notice) {
+    NodeLobby(DiscoverySettings settings, NettyThreads threads, NodeSecurity security, Consumer<String> notice) {
         this.settings = settings;
         this.threads = threads;
         this.security = security;
@@ -61,7 +65,7 @@ public final class NodeLobby implements AutoCloseable {
      * @param given the addresses that the user has given; they may be empty
      * @param authenticator accepts other nodes
      */
-    public ListenAddress open(ListenAddress given, ConnectionAuthenticator authenticator) {
+    ListenAddress open(ListenAddress given, ConnectionAuthenticator authenticator) {
         List<ListenAddress> possible = given.complete(settings.sockets());
         while (possible.isEmpty()) {
             pause("an address of " + settings + ", where the name server must also list nodes that are not ready");
@@ -88,7 +92,7 @@ public final class NodeLobby implements AutoCloseable {
      *
      * @param request the address, the labels and the durable token of this node
      */
-    public KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler) {
+    KnownCluster enter(KvStore data, JoinRequest request, Scheduler scheduler) {
         while (true) {
             ClusterDiscovery.Found found = search(request);
             if (found.storeId() != 0) {
@@ -157,7 +161,7 @@ public final class NodeLobby implements AutoCloseable {
     }
 
     /** What the node waits for, for messages. Any thread. */
-    public String waitsFor() {
+    String waitsFor() {
         return server == null ? "an address of " + settings : discovery.waitsFor();
     }
 

@@ -1,10 +1,9 @@
-package org.flotilladb.server.node.join;
+package org.flotilladb.server.node.access;
 
 import java.net.InetAddress;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
-import org.flotilladb.server.node.access.ClientAuthenticator;
 
 /** Accepts other nodes at a node that has no Store yet, and therefore cannot check the login of a user. */
 public final class NodesOnlyAuthenticator implements ConnectionAuthenticator {
