@@ -1,4 +1,4 @@
-package org.flotilladb.server.node.join;
+package org.flotilladb.server.node.access;
 
 import java.net.InetAddress;
 import org.flotilladb.proto.Handshake;
