@@ -13,6 +13,7 @@ import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.server.node.http.HttpPort.Page;
+import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 
 /** Answers whether a node lives and whether it is ready, from the first moment of its start. Safe for use by many threads. */
@@ -22,6 +23,9 @@ final class NodeProbes implements AutoCloseable {
     /** Probes have time limits of their own, and a late answer is of no use. */
     private static final long TIMEOUT_MS = 2000;
 
+    private static final Optional<String> NO_ANSWER = Optional.of("the cluster does not answer");
+
+    private final ThreadScheduler timer = new ThreadScheduler("flotilla-probe-timer", 1);
     private final ThreadScheduler thread = new ThreadScheduler("flotilla-probes", 1);
     private volatile Supplier<String> waitsFor = () -> "the start of its Store";
     private volatile Running running;
@@ -39,6 +43,10 @@ final class NodeProbes implements AutoCloseable {
     /** @param cluster is called on the thread of the checks */
     void started(Store store, NodeDeparture departure, Supplier<KeySpace> cluster) {
         running = new Running(store, departure, cluster);
+    }
+
+    boolean isReady() {
+        return BoundedWait.of(whyNotReady(), TIMEOUT_MS, NO_ANSWER).isEmpty();
     }
 
     Map<String, Supplier<CompletableFuture<Page>>> pages() {
@@ -59,7 +67,7 @@ final class NodeProbes implements AutoCloseable {
     }
 
     /** Completes within a few seconds with the reason why no other node may end now; empty if one may. */
-    CompletableFuture<Optional<String>> whyNotReady() {
+    private CompletableFuture<Optional<String>> whyNotReady() {
         Running node = running;
         Optional<String> local = whyNotLive().or(() -> localObstacle(node));
         if (local.isPresent()) {
@@ -70,8 +78,9 @@ final class NodeProbes implements AutoCloseable {
                 next = new CompletableFuture<>();
                 thread.execute(() -> check(node));
             }
-            return next.copy()
-                    .completeOnTimeout(Optional.of("the cluster does not answer"), TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            CompletableFuture<Optional<String>> answer = next.copy();
+            timer.schedule(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS), () -> answer.complete(NO_ANSWER));
+            return answer;
         }
     }
 
@@ -105,5 +114,6 @@ final class NodeProbes implements AutoCloseable {
     @Override
     public void close() {
         thread.close();
+        timer.close();
     }
 }

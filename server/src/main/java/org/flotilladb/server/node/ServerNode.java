@@ -14,7 +14,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.flotilladb.proto.ClusterVersion;
@@ -63,6 +62,7 @@ import org.flotilladb.server.node.join.NodeHandshake;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.server.node.join.PeersList;
 import org.flotilladb.server.node.join.StoreIdentity;
+import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.CorruptionRestart;
 import org.flotilladb.server.node.monitor.DiscoveryMonitor;
 import org.flotilladb.server.node.monitor.FoundingMonitor;
@@ -490,9 +490,7 @@ public final class ServerNode implements AutoCloseable {
 
     /** Returns the addresses of this node and of the other members of its cluster. */
     List<String> nodes() {
-        return seeds(
-                options.advertise(),
-                otherNodes().completeOnTimeout(List.of(), 1, TimeUnit.SECONDS).join());
+        return seeds(options.advertise(), BoundedWait.of(otherNodes(), 1000, List.of()));
     }
 
     /** The options, with the addresses that discovery has found. */
@@ -502,7 +500,7 @@ public final class ServerNode implements AutoCloseable {
 
     /** Whether another node may end now. Takes a few seconds at most. */
     boolean isReady() {
-        return probes.whyNotReady().join().isEmpty();
+        return probes.isReady();
     }
 
     /** Transfers votes and leaders to other nodes before a stop. The node continues to serve. */

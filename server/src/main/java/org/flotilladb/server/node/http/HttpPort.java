@@ -14,6 +14,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
 
 /** Serves pages of plain text. It has neither encryption nor a login, so a page must not show data. Safe for use by many threads. */
 public final class HttpPort implements AutoCloseable {
@@ -29,6 +30,7 @@ public final class HttpPort implements AutoCloseable {
 
     private final Map<String, Supplier<CompletableFuture<Page>>> pages;
     private final HttpServer server;
+    private final ThreadScheduler timer = new ThreadScheduler("flotilla-http-timer", 1);
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
             THREADS, THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), HttpPort::daemon);
 
@@ -54,8 +56,7 @@ public final class HttpPort implements AutoCloseable {
     private void runWithLimit(Runnable exchange) {
         FutureTask<Void> task = new FutureTask<>(exchange, null);
         threads.execute(() -> {
-            CompletableFuture.delayedExecutor(READ_LIMIT_MS, TimeUnit.MILLISECONDS, Runnable::run)
-                    .execute(() -> task.cancel(true));
+            timer.schedule(TimeUnit.MILLISECONDS.toNanos(READ_LIMIT_MS), () -> task.cancel(true));
             task.run();
         });
     }
@@ -96,5 +97,6 @@ public final class HttpPort implements AutoCloseable {
     public void close() {
         server.stop(0);
         threads.shutdownNow();
+        timer.close();
     }
 }

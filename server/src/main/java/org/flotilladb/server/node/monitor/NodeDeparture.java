@@ -83,10 +83,7 @@ public final class NodeDeparture {
 
     /** True also if a node is only slow: an address that is no longer in use may swallow the request. */
     private boolean anyAnswers() {
-        return others.find()
-                .thenApply(MissingNodes.Found::anyAnswers)
-                .completeOnTimeout(true, STEP_MS / 5, TimeUnit.MILLISECONDS)
-                .join();
+        return BoundedWait.of(others.find().thenApply(MissingNodes.Found::anyAnswers), STEP_MS / 5, true);
     }
 
     private HandOverState moveVotes() {
@@ -123,7 +120,7 @@ public final class NodeDeparture {
     private int leadersLeft() {
         CompletableFuture<Integer> left = new CompletableFuture<>();
         store.handOver(left::complete);
-        return left.completeOnTimeout(0, STEP_MS, TimeUnit.MILLISECONDS).join();
+        return BoundedWait.of(left, STEP_MS, 0);
     }
 
     /** Returns whether the condition holds. An interrupt, a failure and the removal of the Store end the wait. */
