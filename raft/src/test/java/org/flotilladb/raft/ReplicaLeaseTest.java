@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.flotilladb.raft.ConfChange.Kind;
 import org.junit.jupiter.api.DisplayName;
@@ -33,14 +34,7 @@ class ReplicaLeaseTest {
 
     @Test
     void hibernatedGroupGrantsALeaseWithoutATick() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.ofVoters(1L, 2L, 3L, 4L, 5L),
-                5,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false)
-                        .hibernateAfterTicks(3));
-        group.elect(1);
-        group.ticks(40);
+        RaftTestGroup group = hibernated(ConfState.ofVoters(1L, 2L, 3L, 4L, 5L), 5);
         assertTrue(group.node(1).leaseUntilNs() < group.nowNs, "the lease of the leader has expired");
         group.node(3).requestReplicaLease(group.nowNs);
         group.settle();
@@ -49,14 +43,7 @@ class ReplicaLeaseTest {
 
     @Test
     void leaderWithoutMajoritySendsOneEarlyHeartbeatInEachRound() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.of(List.of(1L, 2L), List.of(3L)),
-                3,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false)
-                        .hibernateAfterTicks(3));
-        group.elect(1);
-        group.ticks(40);
+        RaftTestGroup group = hibernated(ConfState.of(List.of(1L, 2L), List.of(3L)), 3);
         int[] heartbeats = new int[1];
         group.filter(message -> {
             heartbeats[0] += message.type() == MessageType.HEARTBEAT && message.to() == 3 ? 1 : 0;
@@ -84,12 +71,8 @@ class ReplicaLeaseTest {
 
     @Test
     void leaseOfLearnerEndsBeforeLeaderLease() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.of(java.util.List.of(1L, 2L, 3L), java.util.List.of(4L)),
-                4,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false));
-        group.elect(1);
+        RaftTestGroup group =
+                ledByPeer1(ConfState.of(java.util.List.of(1L, 2L, 3L), java.util.List.of(4L)), 4, builder -> {});
         group.node(4).wantReplicaLease(true);
         group.ticks(4);
         assertTrue(holds(group, 4));
@@ -103,12 +86,7 @@ class ReplicaLeaseTest {
 
     @Test
     void leaseFromSingleVoterEndsBeforeItsVotePromiseAfterRestart() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.of(List.of(1L), List.of(2L)),
-                2,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false));
-        group.elect(1);
+        RaftTestGroup group = ledByPeer1(ConfState.of(List.of(1L), List.of(2L)), 2, builder -> {});
         group.node(2).wantReplicaLease(true);
         long[] longestNs = new long[1];
         group.filter(message -> {
@@ -458,12 +436,7 @@ class ReplicaLeaseTest {
 
     @Test
     void voteInSameTermEndsLease() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.of(List.of(1L, 2L), List.of(3L)),
-                3,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false));
-        group.elect(1);
+        RaftTestGroup group = ledByPeer1(ConfState.of(List.of(1L, 2L), List.of(3L)), 3, builder -> {});
         group.node(3).wantReplicaLease(true);
         group.ticks(4);
         assertTrue(holds(group, 3));
@@ -553,14 +526,26 @@ class ReplicaLeaseTest {
         assertTrue(group.peer(3).applied.contains("x"));
     }
 
+    private static RaftTestGroup ledByPeer1(ConfState members, int peers, Consumer<Config.Builder> settings) {
+        RaftTestGroup group = RaftTestGroup.joinable(
+                members,
+                peers,
+                builder -> settings.accept(
+                        builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
+                                .promiseAtStart(false)));
+        group.elect(1);
+        return group;
+    }
+
+    private static RaftTestGroup hibernated(ConfState members, int peers) {
+        RaftTestGroup group = ledByPeer1(members, peers, builder -> builder.hibernateAfterTicks(3));
+        group.ticks(40);
+        return group;
+    }
+
     /** Creates a group in which peer 1 leads and peer 3 has a replica lease. */
     private static RaftTestGroup withHolder() {
-        RaftTestGroup group = RaftTestGroup.joinable(
-                ConfState.ofVoters(1L, 2L, 3L),
-                4,
-                builder -> builder.leases(RaftTestGroup.PROMISE_NS, RaftTestGroup.RATE_ERROR, RaftTestGroup.MARGIN_NS)
-                        .promiseAtStart(false));
-        group.elect(1);
+        RaftTestGroup group = ledByPeer1(ConfState.ofVoters(1L, 2L, 3L), 4, builder -> {});
         group.node(3).wantReplicaLease(true);
         group.ticks(4);
         assertTrue(holds(group, 3), "peer 3 holds a lease");

@@ -526,21 +526,21 @@ public final class Transaction {
     public CompletableFuture<Void> commit(long lockWaitMs) {
         newest.end();
         locks.cancelWait();
+        boolean hasTimestamp;
         synchronized (this) {
             if (ended) {
                 return CompletableFuture.failedFuture(new IllegalStateException("the transaction has ended"));
             }
             ended = true;
             statementNumber++;
-            if (startTs == 0 && buffer.isEmpty()) {
-                // Without a timestamp the transaction is not registered, and has sent no request for a lock.
-                buffer.giveBack();
-                return CompletableFuture.completedFuture(null);
-            }
+            hasTimestamp = startTs != 0;
         }
         if (buffer.isEmpty()) {
-            unregister();
-            locks.releaseAll(false);
+            // Without a timestamp the transaction is not registered, and has sent no request for a lock.
+            if (hasTimestamp) {
+                unregister();
+                locks.releaseAll(false);
+            }
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }

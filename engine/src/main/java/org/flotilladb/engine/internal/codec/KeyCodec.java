@@ -422,4 +422,12 @@ public final class KeyCodec {
             throw DbException.getUnsupportedException("Index on column: " + column.getCreateSQL());
         }
     }
+
+    /** Whether a type has only integers that fit a long. */
+    public static boolean isWhole(int type) {
+        return switch (type) {
+            case Value.TINYINT, Value.SMALLINT, Value.INTEGER, Value.BIGINT -> true;
+            default -> false;
+        };
+    }
 }

@@ -46,7 +46,7 @@ public final class RunningCommand {
     private long dataId;
 
     private boolean hasRead;
-    private List<Table> written = List.of();
+    private final List<Table> written = new ArrayList<>(0);
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
@@ -202,7 +202,6 @@ public final class RunningCommand {
     public void writes(Table table) {
         for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
             if (!each.written.contains(table)) {
-                each.written = new ArrayList<>(each.written);
                 each.written.add(table);
             }
         }

@@ -20,6 +20,8 @@ final class SequenceSizes {
     /** The size of a block is at most the number of remaining values divided by this. */
     private static final long MIN_BLOCKS = 64;
 
+    private static final long FEW_VALUES = MIN_BLOCKS * SequenceDemand.MAX_VALUES;
+
     private final MirrorContext mirror;
     private final SequenceTurns turns;
     private final Set<Integer> usedByUserCode;
@@ -87,11 +89,11 @@ final class SequenceSizes {
     static boolean isSmall(Sequence sequence) {
         long steps =
                 Long.divideUnsigned(sequence.getMaxValue() - sequence.getMinValue(), Math.abs(sequence.getIncrement()));
-        return Long.compareUnsigned(steps, MIN_BLOCKS * SequenceDemand.MAX_VALUES - 1) < 0;
+        return Long.compareUnsigned(steps, FEW_VALUES - 1) < 0;
     }
 
     static boolean areFew(BigInteger values) {
-        return values.compareTo(BigInteger.valueOf(MIN_BLOCKS * SequenceDemand.MAX_VALUES)) < 0;
+        return values.compareTo(BigInteger.valueOf(FEW_VALUES)) < 0;
     }
 
     /** Returns how many values threads of this process may take while the next block is fetched. */

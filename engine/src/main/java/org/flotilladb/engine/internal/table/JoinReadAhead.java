@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
@@ -166,14 +167,7 @@ final class JoinReadAhead {
         }
 
         private static boolean isNumber(Value value, long number) {
-            return value != null && isWhole(value) && value.getLong() == number;
-        }
-
-        private static boolean isWhole(Value value) {
-            return switch (value.getValueType()) {
-                case Value.TINYINT, Value.SMALLINT, Value.INTEGER, Value.BIGINT -> true;
-                default -> false;
-            };
+            return value != null && KeyCodec.isWhole(value.getValueType()) && value.getLong() == number;
         }
 
         private boolean readBatch(KeyTransaction transaction, long number) {
@@ -185,7 +179,7 @@ final class JoinReadAhead {
             numbers.add(number);
             for (Row row : outer.ahead(batchSize)) {
                 Value value = row.getValue(outerColumn);
-                if (isWhole(value) && !values.containsKey(value.getLong())) {
+                if (KeyCodec.isWhole(value.getValueType()) && !values.containsKey(value.getLong())) {
                     numbers.add(value.getLong());
                 }
                 if (numbers.size() > batchSize) {
@@ -226,7 +220,7 @@ final class JoinReadAhead {
             List<Row> rows = new ArrayList<>();
             for (Row row : outer.ahead(count)) {
                 Value value = row.getValue(outerColumn);
-                Row joined = isWhole(value) ? decode(value.getLong()) : null;
+                Row joined = KeyCodec.isWhole(value.getValueType()) ? decode(value.getLong()) : null;
                 if (joined != null) {
                     rows.add(joined);
                 }

@@ -2,11 +2,10 @@ package org.flotilladb.engine.internal.table;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import org.h2.engine.DbObject;
-import org.h2.expression.ExpressionVisitor;
+import org.flotilladb.engine.internal.codec.KeyCodec;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.expression.SequenceValue;
 import org.h2.result.Row;
 import org.h2.schema.Sequence;
@@ -110,18 +109,11 @@ public final class TakenSequenceValues {
 
     /** Returns the sequence whose values a column stores unchanged, or null. */
     private static Sequence sequenceOf(Column column) {
-        if (column.getSequence() != null
-                || !isInteger(column.getType().getValueType())
-                || !(column.getEffectiveDefaultExpression() instanceof SequenceValue next)) {
-            return column.getSequence();
-        }
-        HashSet<DbObject> named = new HashSet<>();
-        next.isEverything(ExpressionVisitor.getDependenciesVisitor(named));
-        return (Sequence) named.iterator().next();
-    }
-
-    private static boolean isInteger(int type) {
-        return type >= Value.TINYINT && type <= Value.BIGINT;
+        return column.getSequence() == null
+                        && KeyCodec.isWhole(column.getType().getValueType())
+                        && column.getEffectiveDefaultExpression() instanceof SequenceValue next
+                ? (Sequence) H2Fields.SEQUENCE.get(next)
+                : column.getSequence();
     }
 
     private static boolean isWithin(Range range, long next) {
