@@ -16,6 +16,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -34,6 +35,7 @@ import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -404,7 +406,8 @@ public class ConcurrentDdlTest {
         check(other, "SELECT COUNT(*) FROM Z", "0");
     }
 
-    @Test
+    /** Repeated, because the DDL statement and the waiting writer wake at once, and the first must get the table. */
+    @RepeatedTest(10)
     void statementIsPlannedAgainAfterWaitingForDdl() throws Exception {
         run(ddl, "SET LOCK_TIMEOUT 60000");
         SqlSession writer = fixture.session(process);
@@ -420,10 +423,19 @@ public class ConcurrentDdlTest {
             Thread.onSpinWait();
         }
         other.setAutoCommit(false);
-        FutureTask<String> inserting = inBackground(other, "INSERT INTO T(V) VALUES (3)");
+        FutureTask<Void> inserting = new FutureTask<>(() -> {
+            run(other, "INSERT INTO T(V) VALUES (3)");
+            return null;
+        });
+        Thread inserter = new Thread(inserting);
+        inserter.start();
+        while (Arrays.stream(inserter.getStackTrace())
+                .noneMatch(frame -> frame.getMethodName().equals("awaitChange"))) {
+            assertFalse(inserting.isDone());
+        }
         writer.commit();
         assertEquals("done", altering.get());
-        assertEquals("done", inserting.get());
+        inserting.get();
         other.commit();
         check(ddl, "SELECT SUM(C) FROM T", "15");
     }

@@ -87,6 +87,17 @@ public final class DdlGate {
             }
         }
 
+        /** Like {@link #stepBack}, but returns false instead of waiting for statements. */
+        boolean tryStepBack() {
+            lock.lock();
+            try {
+                aside = running > 0;
+                return !aside;
+            } finally {
+                lock.unlock();
+            }
+        }
+
         /** Continues the DDL statement alone, after {@link #stepAside}. */
         void stepBack(long timeoutMs) {
             lock.lock();

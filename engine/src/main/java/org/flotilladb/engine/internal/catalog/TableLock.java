@@ -17,7 +17,7 @@ public final class TableLock {
     private final Map<SessionLocal, Boolean> holders = new HashMap<>();
     private volatile SessionLocal exclusive;
     /** The number of sessions that wait for exclusive access. */
-    private volatile int claims;
+    private int claims;
 
     public boolean heldExclusivelyBy(SessionLocal session) {
         return exclusive == session;
@@ -55,7 +55,8 @@ public final class TableLock {
                     }
                     awaitChange(session, alone, deadlineMs, table);
                 }
-                if (!aside) {
+                // Writers that have yielded are awake too. They would take the lock if the monitor were left here.
+                if (!aside || definition.tryStepBack()) {
                     boolean first = !holders.containsKey(session);
                     holders.put(session, alone || Boolean.TRUE.equals(holders.get(session)));
                     if (alone) {
@@ -92,7 +93,7 @@ public final class TableLock {
     }
 
     /** Whether a session waits for exclusive access. */
-    public boolean isClaimed() {
+    public synchronized boolean isClaimed() {
         return claims > 0;
     }
 

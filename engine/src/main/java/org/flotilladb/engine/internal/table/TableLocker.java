@@ -79,7 +79,7 @@ final class TableLocker {
             h2.lockMeta(session);
         }
         boolean yields = !exclusive && !state.hasWrites();
-        boolean waits = !exclusive && (lock.heldExclusively() || (yields && lock.isClaimed()));
+        boolean waits = !exclusive && ((yields && lock.isClaimed()) || lock.heldExclusively());
         if (lock.acquire(session, exclusive, yields, table, exclusive ? state.mayStepAside() : null)) {
             state.locks().tables().add(lock);
             try {
