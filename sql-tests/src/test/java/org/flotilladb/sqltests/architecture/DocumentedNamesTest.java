@@ -28,7 +28,9 @@ class DocumentedNamesTest {
             "ConcurrencyFailureException", // Spring
             "Dockerfile",
             "Progress.State", // inherited
+            "TimeoutStopSec", // systemd
             "currentValueFor", // a private field of H2
+            "terminationGracePeriodSeconds", // Kubernetes
             "scanCount"); // in the output of EXPLAIN ANALYZE
 
     private static final List<String> LIBRARY_PACKAGES = List.of(
