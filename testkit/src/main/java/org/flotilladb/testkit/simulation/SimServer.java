@@ -206,16 +206,17 @@ final class SimServer {
         SimNode mine = node;
         node.afterEachTask(() -> {
             if (mine == node && opened.failure() == null) {
-                world.invariants().look(id, opened.storeId() != 0, opened.peers(), logs, seen);
-                checkQuarantined(opened.corruptRegions());
+                List<PeerView> peers = opened.peers();
+                world.invariants().look(id, opened.storeId() != 0, peers, logs, seen);
+                world.damage().look(id, opened.corruptRegions(), peers);
+                countQuarantined(opened.corruptRegions());
                 world.placementRecords().look(id, opened);
             }
         });
         node.run(opened::start);
     }
 
-    private void checkQuarantined(List<Region> now) {
-        world.damage().look(id, now);
+    private void countQuarantined(List<Region> now) {
         for (Region region : now) {
             if (quarantined.add(region.getId())) {
                 world.faults().add("replica quarantined");

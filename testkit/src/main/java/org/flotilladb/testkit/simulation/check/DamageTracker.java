@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.store.common.PeerView;
@@ -56,10 +57,17 @@ public final class DamageTracker {
         metByNode.remove(node);
     }
 
-    /** Checks the quarantined replicas of a node. */
-    public void look(int node, List<Region> quarantined) {
+    /**
+     * Checks the quarantined replicas of a node.
+     *
+     * @param peers the node's other peers; a quarantined leader is among them until it has handed over
+     */
+    public void look(int node, List<Region> quarantined, List<PeerView> peers) {
         for (Region region : quarantined) {
-            if (quarantined.stream().anyMatch(other -> areAdjacent(other, region) && isDamaged(node, other))) {
+            Stream<Region> merging =
+                    peers.stream().map(PeerView::region).filter(other -> other != null && other.hasMerging());
+            if (Stream.concat(quarantined.stream(), merging)
+                    .anyMatch(other -> areAdjacent(other, region) && isDamaged(node, other))) {
                 corrupted(node, region.getId());
             }
             if (!isDamaged(node, region)) {
