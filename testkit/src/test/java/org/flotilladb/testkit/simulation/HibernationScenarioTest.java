@@ -1,5 +1,6 @@
 package org.flotilladb.testkit.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -174,6 +175,20 @@ class HibernationScenarioTest {
         assertEquals(term, peer(leader()).term());
         // The virtual time corresponds to the number of sequential messages.
         assertTrue(tookMs < 100, "it took " + tookMs + " ms");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void hibernatedLeaderThatNoRequestWakesServesNoOutdatedRow(boolean leaseEnds) {
+        formHibernated(leaseEnds ? List.of(NOT_CHECKED) : List.of(NOT_CHECKED, "resting-lease-kept"));
+        SimServer old = leader();
+        cutOff(old);
+        world.network().cut("client1", old.address());
+        commit("1");
+        assertTrue(peer(old).rests());
+        assertArrayEquals(
+                leaseEnds ? null : WorkloadKeys.bytes("0"),
+                old.store().get(KEY, Long.MAX_VALUE / 2).value());
     }
 
     @Test

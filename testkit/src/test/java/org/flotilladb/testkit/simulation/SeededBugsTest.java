@@ -39,8 +39,6 @@ class SeededBugsTest {
             "placement-tombstone-forgotten",
             "safe-point-lost-by-merge",
             "safe-point-lost-by-snapshot");
-    /** Bugs that need groups that hibernate, so without moving peers and replica checks. */
-    private static final List<String> STILL = List.of("resting-lease-kept");
     /** Bugs that need the decisions of the Placement Driver, which changes its own members and requests merges. */
     private static final List<String> DIRECTED = List.of("merge-epoch-unchecked", "placement-tombstone-forgotten");
 
@@ -56,9 +54,6 @@ class SeededBugsTest {
                 arguments("VOTE_FORGOTTEN", Set.of(FaultKind.DUEL)),
                 arguments("answered-when-proposed", DRAWN),
                 arguments("lease-kept", Set.of(FaultKind.LEADER_CUT_OFF, FaultKind.CLIENT_CUT_OFF, FaultKind.PAUSE)),
-                arguments(
-                        "resting-lease-kept",
-                        Set.of(FaultKind.LEADER_CUT_OFF, FaultKind.PARTITION, FaultKind.CLIENT_CUT_OFF)),
                 arguments("replica-lease-kept", Set.of(FaultKind.PARTITION, FaultKind.PAUSE, FaultKind.LEADER_CUT_OFF)),
                 arguments("unapplied-entries-unseen", DRAWN),
                 arguments("newest-locks-unseen", DRAWN),
@@ -136,7 +131,6 @@ class SeededBugsTest {
             SimulationSettings settings = SimulationSettings.of(seed);
             settings = faults.isEmpty() ? settings : settings.withFaults(faults);
             settings = MOVING.contains(bug) ? settings.withMoving(true) : settings;
-            settings = STILL.contains(bug) ? settings.withMoving(false) : settings;
             settings = DIRECTED.contains(bug) ? settings.withDirected(true) : settings;
             boolean defect = Character.isUpperCase(bug.charAt(0));
             try {
