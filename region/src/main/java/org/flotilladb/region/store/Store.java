@@ -15,6 +15,7 @@ import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.raft.RaftInvariantException;
@@ -100,6 +101,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final PlacementConnection cluster;
     private final ReplicaHealth health;
     private final ReplicaRegistry regions;
+    private final IncomingSnapshots incoming;
     private final RegionMaintenance watch;
     private final InboundMessages inbound;
     private final RequestDispatcher requests;
@@ -161,8 +163,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         reader = new LocalReader(data, counters, unreadable);
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
-        IncomingSnapshots incoming =
-                new IncomingSnapshots(settings.members(), data, background, transport, loop, settings.failPoints());
+        incoming = new IncomingSnapshots(settings.members(), data, background, transport, loop, settings.failPoints());
         regions = new ReplicaRegistry(resources, random, cluster, reader, outgoing, incoming, health, this::touch);
         ReadStates states = regions.readStates();
         newest = new NewestReader(resources, states, reader, scheduler, this::wantLease, readSample::record);
@@ -282,9 +283,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             cluster.register();
         }
         if (ticks % BEAT_EVERY_TICKS == 0) {
-            cluster.sendHeartbeat(syncTimes.isSlow(), readSample.take());
+            cluster.sendHeartbeat(activity(), readSample.take());
         } else if (ticks % ANNOUNCE_END_EVERY_TICKS == 0) {
-            cluster.announceEnd(syncTimes.isSlow());
+            cluster.announceEnd(activity());
         }
         if (ticks % COMPACT_EVERY_TICKS == 0) {
             truncator.truncate();
@@ -533,6 +534,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         return resources.data();
     }
 
+    private StoreHeartbeat.Builder activity() {
+        return StoreHeartbeat.newBuilder().setDiskSlow(syncTimes.isSlow()).setReceivingSnapshots(incoming.count());
+    }
+
     /** All peers, with the Placement Driver's peer first. Must be called in the loop, or while the loop is idle. */
     public List<PeerView> peers() {
         List<PeerView> views = new ArrayList<>();
@@ -594,7 +599,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             if (stop.isRunning()) {
                 regions.releaseReplicaLeases();
                 cluster.enter(phase);
-                cluster.announceEnd(syncTimes.isSlow());
+                cluster.announceEnd(activity());
             }
         });
     }

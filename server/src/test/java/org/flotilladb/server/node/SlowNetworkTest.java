@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three nodes behind links that are slow, or that some processes cannot use. */
 @Timeout(300)
@@ -155,9 +157,10 @@ class SlowNetworkTest {
         assertCarried(3, 12_000_000);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"CALL FLOTILLA_MOVE_PEER(1, '%s', '%s')", "CALL FLOTILLA_DRAIN('%s')"})
     @Tag("slow")
-    void snapshotCrossesSlowLinkOnce() throws Exception {
+    void snapshotCrossesSlowLinkOnce(String move) throws Exception {
         // One chunk takes longer than the sender keeps a snapshot without requests.
         insert(1, 8_000_000);
         value(connection, "CALL FLOTILLA_SET_PLACEMENT('balance', 'false')");
@@ -167,7 +170,7 @@ class SlowNetworkTest {
         String leader = value(connection, "SELECT s.ADDRESS FROM FLOTILLA.STORES s ORDER BY LEADERS DESC LIMIT 1");
         String source = three.get((three.indexOf(leader) + 1) % 3);
         await("SELECT COUNT(*) = 4 FROM FLOTILLA.STORES WHERE ALIVE");
-        value(connection, "CALL FLOTILLA_MOVE_PEER(1, '" + source + "', '" + added + "')");
+        value(connection, move.formatted(source, added));
         await("SELECT REGIONS = 0 FROM FLOTILLA.STORES WHERE ADDRESS = '" + source + "'");
         assertCarried(1, 8_000_000);
     }

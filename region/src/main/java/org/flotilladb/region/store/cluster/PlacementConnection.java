@@ -392,12 +392,12 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /** Sends the heartbeat of this Store once a second. The response has the state of the cluster. */
-    public void sendHeartbeat(boolean isDiskSlow, List<ByteString> readKeys) {
+    public void sendHeartbeat(StoreHeartbeat.Builder activity, List<ByteString> readKeys) {
         if (storeId == 0 || !settings.members().directed()) {
             return;
         }
         unansweredHeartbeats = Math.min(unansweredHeartbeats, MAX_HEARTBEATS_COUNTED) + 1;
-        beat(isDiskSlow, readKeys);
+        beat(activity, readKeys);
     }
 
     /** Sets the phase that the heartbeats announce from now on. */
@@ -406,9 +406,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /** Sends an additional heartbeat if the process ends. The responses carry the instructions that it waits for. */
-    public void announceEnd(boolean isDiskSlow) {
+    public void announceEnd(StoreHeartbeat.Builder activity) {
         if (storeId != 0 && phase != StorePhase.PHASE_RUNNING) {
-            beat(isDiskSlow, List.of());
+            beat(activity, List.of());
         }
     }
 
@@ -417,18 +417,17 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         return handOverState;
     }
 
-    private void beat(boolean isDiskSlow, List<ByteString> readKeys) {
+    private void beat(StoreHeartbeat.Builder heartbeat, List<ByteString> readKeys) {
         if ((settings.isWitness() || settings.isEphemeral()) && !registered) {
             // The Placement Driver may not have the label yet, and would count on rows in this Store, or on its return.
             return;
         }
-        StoreHeartbeat.Builder heartbeat = StoreHeartbeat.newBuilder()
+        heartbeat
                 .setStoreId(storeId)
                 .setAddress(settings.ownAddress())
                 .setKnownStoresVersion(known.getStoresVersion())
                 .setLife(incarnation)
-                .setHighestVersion(settings.highestVersion())
-                .setDiskSlow(isDiskSlow);
+                .setHighestVersion(settings.highestVersion());
         if (settings.role() == StoreRole.APPLICATION && clusterVersion() >= ClusterVersion.REPLICA_READS) {
             heartbeat.setReadsLocally(true).addAllReadKeys(readKeys);
         }

@@ -132,6 +132,11 @@ public final class IncomingSnapshots {
         firstStep.accept(incoming);
     }
 
+    /** The number of running transfers. */
+    public int count() {
+        return byRegion.size();
+    }
+
     /** Stops the transfer for a peer that was removed. */
     void cancel(long regionId) {
         Incoming present = byRegion.get(regionId);

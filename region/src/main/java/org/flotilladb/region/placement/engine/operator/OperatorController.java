@@ -191,7 +191,7 @@ public final class OperatorController {
     /** Ends operators that exceed their time limit. */
     public void expire() {
         for (PlacementOperator operator : List.copyOf(byRegion.values())) {
-            if (operator.late(cluster.nowNs())) {
+            if (operator.late(cluster)) {
                 end(operator, State.TIMED_OUT, operator.step() + " was not confirmed in time");
             }
         }

@@ -1,7 +1,9 @@
 package org.flotilladb.region.placement.engine.operator;
 
 import java.util.List;
+import org.flotilladb.region.placement.engine.view.ClusterView;
 import org.flotilladb.region.placement.engine.view.RegionView;
+import org.flotilladb.region.placement.engine.view.StoreView;
 
 /**
  * A decision about one Region, as a sequence of steps. Each Region has at most one running operator. Each step leaves
@@ -11,10 +13,8 @@ import org.flotilladb.region.placement.engine.view.RegionView;
 public final class PlacementOperator {
     private static final long MS = 1_000_000L;
     private static final long STEP_NS = 60_000 * MS;
-    /** The time limit for a step that transfers a Region's data, and the minimum speed of the transfer. */
+    /** The time limit for a step that transfers a Region's data. */
     private static final long ADD_NS = 600_000 * MS;
-
-    private static final long SLOWEST_BYTES_PER_S = 1 << 20;
 
     /** The purpose of an operator, in order of urgency. */
     public enum Kind {
@@ -83,7 +83,6 @@ public final class PlacementOperator {
     private final Kind kind;
     private final String reason;
     private final List<OperatorStep> steps;
-    private final long sizeBytes;
     private final long createdNs;
     private int current;
     private long stepSinceNs;
@@ -103,7 +102,6 @@ public final class PlacementOperator {
         this.kind = kind;
         this.reason = reason;
         this.steps = List.copyOf(steps);
-        this.sizeBytes = region.report().getSizeBytes();
         this.createdNs = nowNs;
         this.stepSinceNs = nowNs;
     }
@@ -180,10 +178,15 @@ public final class PlacementOperator {
         return !(step() instanceof OperatorStep.ChangePeers) || askedInConfVersion == confVersion;
     }
 
-    boolean late(long nowNs) {
-        boolean sends = step() instanceof OperatorStep.ChangePeers change && change.addsTo() != 0;
-        long limit = sends ? ADD_NS + sizeBytes / SLOWEST_BYTES_PER_S * 1000 * MS : STEP_NS;
-        return nowNs - stepSinceNs > limit;
+    /** A step that copies data is not late while its Store receives a snapshot. A stalled transfer ends by itself. */
+    boolean late(ClusterView cluster) {
+        long tookNs = cluster.nowNs() - stepSinceNs;
+        if (!(step() instanceof OperatorStep.ChangePeers change) || change.addsTo() == 0) {
+            return tookNs > STEP_NS;
+        }
+        StoreView store = cluster.store(change.addsTo());
+        return tookNs > ADD_NS
+                && (store == null || !cluster.isConnected(store) || store.last().getReceivingSnapshots() == 0);
     }
 
     void end(State how, String why, long nowNs) {

@@ -105,6 +105,26 @@ class OperatorControllerTest {
     }
 
     @Test
+    void additionHasNoTimeLimitWhileTheStoreReceivesASnapshot() {
+        Peer learner = addition(1).toBuilder().setRole(PeerRole.LEARNER).build();
+        for (int receiving : new int[] {1, 1, 0}) {
+            assertEquals(0, engine.operatorStatus(nowNs).getFinishedCount());
+            nowNs += 3_600_000_000_000L;
+            for (long id = 1; id <= 3; id++) {
+                engine.heartbeat(
+                        StoreHeartbeat.newBuilder()
+                                .setStoreId(id)
+                                .setReceivingSnapshots(receiving)
+                                .build(),
+                        nowNs);
+            }
+            report(2, learner);
+            engine.pass(nowNs);
+        }
+        assertEquals(1, engine.operatorStatus(nowNs).getFinishedCount());
+    }
+
+    @Test
     void changedMembershipCancelsRequestedPeer() {
         Peer first = addition(1);
         // The peer may have been added and removed between the two heartbeats.
