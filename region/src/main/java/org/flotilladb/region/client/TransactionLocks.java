@@ -306,8 +306,8 @@ final class TransactionLocks {
                 .setForUpdateTs(forUpdateTs)
                 .setWaitMs(waitMs)
                 .setReadsNewest(attempt.readsNewest)
-                .setIfPresent(attempt.ifPresent)
-                .addAllPlanned(transaction.plans());
+                .setIfPresent(attempt.ifPresent);
+        transaction.plans().forEach(lock::addPlanned);
         part.forEach(key -> lock.addKeys(ProtoBytes.wrap(key)));
         if (attempt.liveOwner != 0) {
             lock.addLookedInto(attempt.liveOwner);

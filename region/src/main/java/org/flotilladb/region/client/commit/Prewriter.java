@@ -119,16 +119,17 @@ final class Prewriter {
                 minTtlMs = ttlMs() + key.getValue().size() / SLOW_LINK_BYTES_PER_MS;
             }
         }
-        return PrewriteRequest.newBuilder()
-                .addAllMutations(keys)
-                .setPrimary(primary)
+        PrewriteRequest.Builder request = PrewriteRequest.newBuilder();
+        // For short lists, the type checks of protobuf's addAll cost more than the elements.
+        keys.forEach(request::addMutations);
+        liveOwners.forEach(request::addLookedInto);
+        transaction.schemaVersions().forEach(request::addPlanned);
+        return request.setPrimary(primary)
                 .setStartTs(transaction.startTs())
                 .setTtlMs(ttlMs())
                 .setMinCommitTs(transaction.minCommitTs())
                 .setWaitMs(lockWaitMs())
-                .addAllLookedInto(liveOwners)
                 .setTransactionSize(transaction.buffer().size())
-                .addAllPlanned(transaction.schemaVersions())
                 .setMakesRoom(transaction.freesSpace());
     }
 

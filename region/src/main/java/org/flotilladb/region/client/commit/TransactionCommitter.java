@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.Mutation;
+import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionRequest;
@@ -119,8 +120,9 @@ public final class TransactionCommitter {
     // ---- one phase -------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> onePhase(Route route, RetryBackoff backoff) {
-        RegionRequest.Builder request = RegionRequest.newBuilder()
-                .setPrewrite(prewriter.request(whole).setOnePhase(true).addAllReads(validator.reads()));
+        PrewriteRequest.Builder prewrite = prewriter.request(whole).setOnePhase(true);
+        validator.reads().forEach(prewrite::addReads);
+        RegionRequest.Builder request = RegionRequest.newBuilder().setPrewrite(prewrite);
         var call = client.router().call(route, request, prewriter.deadlineNs(), prewriter::extendDeadline);
         return call.thenCompose(result -> {
             maybeExecuted |= result.maybeExecuted();

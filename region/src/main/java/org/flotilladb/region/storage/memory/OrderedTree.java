@@ -215,9 +215,6 @@ final class OrderedTree {
 
     /** Removes a key. Returns the new root. */
     static Node remove(Node root, byte[] key, long edit) {
-        if (get(root, key) == null) {
-            return root;
-        }
         Node own = own(root, edit);
         delete(own, key, edit);
         while (!own.leaf() && own.size == 1) {
@@ -337,6 +334,9 @@ final class OrderedTree {
     private static void delete(Node node, byte[] key, long edit) {
         if (node.leaf()) {
             int at = lowerBound(node, key);
+            if (at == node.size || !Arrays.equals(node.keys[at], key)) {
+                return;
+            }
             node.removeKey(at);
             System.arraycopy(node.values, at + 1, node.values, at, node.size - at - 1);
             node.size--;

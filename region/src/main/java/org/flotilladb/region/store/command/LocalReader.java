@@ -121,6 +121,9 @@ public final class LocalReader implements LocalReads {
      * the disk.
      */
     public void prefetch(RegionRequest request) {
+        if (data.isInMemory()) {
+            return;
+        }
         if (request.getPrewrite().getMutationsCount() <= MAX_PREFETCHED) {
             request.getPrewrite().getMutationsList().forEach(mutation -> prefetch(mutation.getKey()));
         }
