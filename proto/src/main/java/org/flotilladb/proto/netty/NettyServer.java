@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
@@ -23,6 +24,7 @@ import java.net.ProtocolException;
 import java.net.SocketException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -180,6 +182,17 @@ public final class NettyServer implements AutoCloseable {
     public void close() {
         channel.close().awaitUninterruptibly();
         connections.close().awaitUninterruptibly();
+        // Java frees the port of a registered channel at the next selection. A task that the loop itself schedules runs
+        // after it.
+        EventLoop loop = channel.eventLoop();
+        try {
+            loop.submit(() -> loop.schedule(() -> {}, 0, TimeUnit.MILLISECONDS))
+                    .syncUninterruptibly()
+                    .getNow()
+                    .awaitUninterruptibly();
+        } catch (RejectedExecutionException e) {
+            // The loop has ended, and its selector with it.
+        }
     }
 
     /** One connection. Its methods run on the event loop of the connection, except for the responders, which any thread may call. */

@@ -74,6 +74,17 @@ class ClientHandshakeTest {
     }
 
     @Test
+    void portIsFreeWhenItsServerIsClosed() throws Exception {
+        Node node = new Node(0xa1, 0);
+        int port = node.server.address().getPort();
+        for (int i = 0; i < 300; i++) {
+            node.server.close();
+            node = new Node(0xa1, port);
+        }
+        assertEquals(null, ask(node.address()));
+    }
+
+    @Test
     void nodeWithoutAClusterDoesNotDetermineTheClusterOfAClient() throws Exception {
         Node none = new Node(0, 0);
         assertEquals(null, ask(none.address()));
