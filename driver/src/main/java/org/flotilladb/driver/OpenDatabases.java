@@ -323,14 +323,14 @@ final class OpenDatabases {
 
     /**
      * The initial administrator of a cluster with certificates may begin with another database. Its account belongs in main nevertheless.
-     * Otherwise that database would keep the initial password.
+     * Otherwise that database would keep the initial password. A user of that database with the same name may not create main.
      */
     private static void createMainIfMissing(KeySpace keySpace, JdbcUrl url, List<String> names) throws SQLException {
         if (ConnectionSecurity.isEncrypted(url)
                 && !url.name().equals(DatabaseUsers.MAIN)
-                && !names.contains(url.name())
                 && !names.contains(DatabaseUsers.MAIN)
-                && ConnectionSecurity.user(url).equals(DatabaseUsers.INITIAL_ADMIN)) {
+                && ConnectionSecurity.user(url).equals(DatabaseUsers.INITIAL_ADMIN)
+                && DatabaseUsers.read(keySpace, url.name(), null).find(DatabaseUsers.INITIAL_ADMIN) == null) {
             try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
                 session(main, url, Map.of()).close();
             }

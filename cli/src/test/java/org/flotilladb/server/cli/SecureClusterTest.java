@@ -42,6 +42,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Clusters with certificates: accepted and rejected logins, and the databases that each user reaches. */
@@ -357,6 +359,25 @@ class SecureClusterTest {
         SQLException e = assertThrows(SQLException.class, action);
         assertEquals("42501", e.getSQLState(), e.getMessage());
         assertTrue(e.getMessage().startsWith(feature + " is not allowed in this cluster"), e.getMessage());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void administratorOpensDatabaseOfApplicationThatWasFirst(boolean nodeOpensMain) throws Exception {
+        String node = ReservedPorts.address();
+        String own = ";CERTS=" + certificates.resolve("localhost");
+        try (FlotillaDataSource source = new FlotillaDataSource(
+                        "jdbc:flotilla:node:" + folder.resolve("app") + ";LISTEN=" + node + ";DATABASE=shop" + own,
+                        "shop",
+                        "secret");
+                Connection application = source.getConnection()) {
+            assertTrue(application.isValid(0));
+            if (nodeOpensMain) {
+                assertEquals("SA", value("jdbc:flotilla://" + node + "/main" + own, "", "", "SELECT CURRENT_USER"));
+            }
+            String url = "jdbc:flotilla://" + node + "/shop;CERTS=" + certificates.resolve("client-SA");
+            assertEquals("SA", value(url, "", "", "SELECT CURRENT_USER"));
+        }
     }
 
     @Test

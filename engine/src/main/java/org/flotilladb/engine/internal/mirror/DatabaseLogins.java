@@ -32,6 +32,8 @@ final class DatabaseLogins {
     /** The common name in the certificates of nodes, which have all rights. */
     private static final String NODE = "NODE";
 
+    private static final String INITIAL_ADMIN = "SA";
+
     private static final int HASH_BYTES = 32;
 
     private final FlotillaDatabase database;
@@ -55,7 +57,9 @@ final class DatabaseLogins {
         CatalogUsers users = read();
         boolean isNew = users.byName().isEmpty();
         if (isNew) {
-            createFirstUser(name, isAnonymous ? new byte[0] : hash);
+            // The certificate of a node needs no account, and must not take the place of the administrator.
+            boolean isNode = hash == null && name.equals(NODE);
+            createFirstUser(isNode ? INITIAL_ADMIN : name, isAnonymous ? new byte[0] : hash);
             users = read();
         }
         StoredUser account = users.byName().get(name);
