@@ -200,6 +200,7 @@ public final class RegionKeySpace implements KeySpace {
     public void close() {
         if (closed.compareAndSet(false, true)) {
             client.sendDeferredCommit();
+            client.withdrawTransactions();
             onClose.run();
         }
     }

@@ -119,16 +119,26 @@ final class OpenTransactions {
             }
             return;
         }
-        reportedTs = oldest;
-        placement
-                .call(PlacementRequest.newBuilder()
-                        .setAnnounce(AnnounceRequest.newBuilder()
-                                .setClientId(clientId)
-                                .setClient(name)
-                                .setOldestStartTs(oldest))
-                        .build())
+        var unused = announce(oldest)
                 .whenComplete(
                         (response, failure) -> environment.scheduler().schedule(REPORT_INTERVAL_NS, this::report));
+    }
+
+    /** Reports at once that no transaction is open. Otherwise the last report of a closed client counts until it expires. */
+    void withdraw() {
+        if (reportedTs != 0) {
+            var unused = announce(0);
+        }
+    }
+
+    private CompletableFuture<?> announce(long oldest) {
+        reportedTs = oldest;
+        return placement.call(PlacementRequest.newBuilder()
+                .setAnnounce(AnnounceRequest.newBuilder()
+                        .setClientId(clientId)
+                        .setClient(name)
+                        .setOldestStartTs(oldest))
+                .build());
     }
 
     /** The oldest start timestamp, or 0 without open transactions. */

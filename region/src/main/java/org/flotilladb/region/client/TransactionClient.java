@@ -138,6 +138,11 @@ public final class TransactionClient {
         resolver.deferred().send();
     }
 
+    /** Releases the versions that this client's transactions have kept. Called before the database closes. */
+    public void withdrawTransactions() {
+        open.withdraw();
+    }
+
     /** The number of requests that were sent again because a Region had split, moved or lost its leader. */
     public long retries() {
         return regionClient.router().retries();

@@ -184,13 +184,17 @@ final class SafePointCoordinator {
             if (resolved.isComplete()) {
                 propose(PlacementEntry.newBuilder().setClosedSafePoint(state.safePoint()));
             }
-        } else if (listenedNs > silenceNs()) {
+        } else if (listenedNs > silenceNs() || isForced()) {
             move(nowNs);
         }
     }
 
+    private boolean isForced() {
+        return forced > forcedSettled && listenedNs - forcedAtNs > ANNOUNCED_NS;
+    }
+
     private void move(long nowNs) {
-        boolean isForced = forced > forcedSettled && listenedNs - forcedAtNs > ANNOUNCED_NS;
+        boolean isForced = isForced();
         long next = next(isForced ? forced : 0);
         long pauseNs = retentionMs() * MS / MOVES_IN_RETENTION;
         if (wanted > state.safePoint() && next >= wanted) {

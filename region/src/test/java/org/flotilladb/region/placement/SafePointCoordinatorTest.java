@@ -204,6 +204,17 @@ class SafePointCoordinatorTest {
     }
 
     @Test
+    void newLeaderForcesSafePointOnceOpenTransactionsAreAnnounced() {
+        retainTenMinutes();
+        long forced = TimestampFormat.of(nowMs, 0);
+        assertEquals(
+                forced,
+                ask(SafePointRequest.newBuilder().setForced(forced), 6, () -> {})
+                        .getForcedSettled());
+        assertEquals(forced, state.safePoint());
+    }
+
+    @Test
     void forcedSafePointIgnoresRetentionTimeButNotOpenTransactions() {
         retainTenMinutes();
         live(40_000);

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -121,6 +123,21 @@ class SafePointScenarioTest {
         assertEquals("0", read(open, RIGHT));
         open.rollback();
         await("one version is left", () -> versions(LEFT) == 1 && versions(RIGHT) == 1);
+    }
+
+    @Test
+    void closingClientWithdrawsItsLastReport() {
+        assertEquals("0", read(one.begin(false), LEFT));
+        pass(1500);
+        List<Long> reported = new ArrayList<>();
+        world.network().listen((from, message) -> {
+            if (from.equals("client1") && message.getPlacementRequest().hasAnnounce()) {
+                reported.add(message.getPlacementRequest().getAnnounce().getOldestStartTs());
+            }
+        });
+        one.withdrawTransactions();
+        pass(1);
+        assertEquals(List.of(0L), reported);
     }
 
     @Test
