@@ -135,9 +135,15 @@ final class EmbeddedDatabase {
                         StoreIdentity.keep(directory, known, settings.nodeAddresses());
                     }
                 },
-                cause -> lose(address, "has stopped, and starts again when the database is closed and opened", cause));
+                cause -> lose(address, stopped(), cause));
         transport.register(address, store);
         stores.put(address, store);
+    }
+
+    private String stopped() {
+        return path == null
+                ? "has stopped. Its data were in memory, and end with the database"
+                : "has stopped, and starts again when the database is closed and opened";
     }
 
     private CommitSettings commits() {

@@ -67,7 +67,7 @@ class StoppedStoresTest {
             String warning = keySpace.warning();
             assertTrue(
                     warning.startsWith("The database continues with 2 of its 3 Stores. The Store " + first
-                            + " has stopped, and starts again when the database is closed and opened: "
+                            + " has stopped. Its data were in memory, and end with the database: "
                             + fault.getMessage()),
                     warning);
             assertEquals(
