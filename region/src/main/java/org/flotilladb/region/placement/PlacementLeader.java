@@ -324,8 +324,10 @@ final class PlacementLeader {
         long storeId = state.init().getStoreIds(position - 1);
         StoreRecord record = state.stores().get(storeId);
         if (record == null || record.getState() == StoreState.STORE_REMOVED) {
-            failed.accept(PlacementErrors.refused("Store " + Long.toHexString(storeId)
-                    + " has left this cluster: start the node with an empty directory and --join to come back"));
+            failed.accept(
+                    PlacementErrors.refused(
+                            "Store " + Long.toHexString(storeId)
+                                    + " has left this cluster: start the node with an empty directory and --join or --discover to come back"));
         } else if (record.getRegistered()) {
             failed.accept(PlacementErrors.refused(LostDirectoryError.message(position, storeId)));
         } else {
@@ -407,6 +409,12 @@ final class PlacementLeader {
 
     /** Whether the node that joins had this Store before, according to its address or its position among the peers. */
     private boolean wasAt(StoreRecord record, JoinRequest request) {
+        if (request.getDiscovered()
+                && record.getRegistered()
+                && !request.getReplaceLost()
+                && !EphemeralLabel.isIn(record.getLabelsList())) {
+            return false;
+        }
         return state.stores().addressOf(record.getId()).equals(request.getAddress())
                 || (request.getReplaceLost()
                         && record.getId() == state.stores().initialStore(request.getFounder(), request.getAddress()));

@@ -100,6 +100,7 @@ final class NodeLobby implements AutoCloseable {
             }
             JoinRequest join = request.toBuilder()
                     .setClusterId(found.init().getClusterId())
+                    .setDiscovered(true)
                     .build();
             long leftMs = settings.timeoutMs() - elapsedMs();
             try {
@@ -119,6 +120,7 @@ final class NodeLobby implements AutoCloseable {
                     throw e;
                 }
                 notice.accept(e.getMessage() + " This node tries again.");
+                nextNoticeMs = elapsedMs() + NOTICE_EVERY_MS;
             }
         }
     }
@@ -131,8 +133,9 @@ final class NodeLobby implements AutoCloseable {
                 .setExpected((int) settings.expected())
                 .build());
         while (discovery.found() == null) {
-            discovery.ask(settings.resolve());
-            pause(discovery.waitsFor());
+            List<String> listed = settings.resolve();
+            discovery.ask(listed);
+            pause(discovery.waitsFor() + (listed.isEmpty() ? " (the name server knows no such name)" : ""));
         }
         return discovery.found();
     }

@@ -124,6 +124,19 @@ class ChangingNodesTest {
         assertEquals(before, run(moved, ids));
         assertEquals("42", run(moved, "SELECT n FROM t"));
         assertEquals("TRUE", run(moved, "SELECT FLOTILLA_READY()"));
+
+        // A new node gets the address of one that is down, which then returns at another one.
+        ServerNode down =
+                nodes.stream().filter(node -> node != moved).findFirst().orElseThrow();
+        down.close();
+        ServerNode fourth = start(discovering("n3", second));
+        assertEquals(down.options().advertise(), fourth.options().advertise());
+        assertEquals("42", run(fourth, "SELECT n FROM t"));
+        String other = ReservedPorts.address();
+        ServerNode returned = start(down.options().withListen(other).withAdvertise(other));
+        await(returned::isReady);
+        assertEquals(down.name(), returned.name());
+        assertEquals("4", run(moved, "SELECT COUNT(*) FROM FLOTILLA.STORES WHERE STATE = 'UP'"));
         assertEquals(List.of(), failures);
     }
 
