@@ -40,7 +40,7 @@ enum UrlSetting {
             Scope.CLUSTER,
             Type.NUMBER,
             "20000",
-            "Time after which a statement without a response of the cluster fails. The first connection sets it"),
+            "Time after which a statement without a response of the cluster fails; a commit then asks as long again for its outcome. The first connection sets it"),
     CERTS(
             Scope.SECURITY,
             Type.TEXT,

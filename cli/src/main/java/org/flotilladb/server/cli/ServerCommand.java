@@ -19,7 +19,10 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** The command {@code server} runs a node of a cluster in the foreground until SIGTERM. */
 @Command(
@@ -160,12 +163,16 @@ final class ServerCommand implements Callable<Integer> {
                             + " message of the node asks for it.")
     private boolean acceptLostLog;
 
+    @Spec
+    private CommandSpec spec;
+
     @Override
     public Integer call() {
         if (!listen.isEmpty()) {
             NodeAddresses.check("--listen", listen);
         } else if (discover.isEmpty()) {
-            throw new UsageException("Missing required option: '--listen=HOST:PORT'");
+            throw new ParameterException(
+                    spec.commandLine(), "Missing required option: '--listen=HOST:PORT' or '--discover=NAME:PORT'");
         }
         if (http != null) {
             NodeAddresses.check("--http", http);

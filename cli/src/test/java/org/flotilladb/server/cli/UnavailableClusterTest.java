@@ -82,7 +82,7 @@ class UnavailableClusterTest {
         String missing = addresses.get(1) + " (connection refused) and " + addresses.get(2) + " (connection refused)";
         assertEquals(
                 "flotilla: The cluster has no majority: only 1 of its 3 nodes answers, and it serves no statements. Start again "
-                        + missing + ".\n",
+                        + missing + ". If their directories are lost, see 'flotilla recover'.\n",
                 status.err());
 
         CapturedMain one = CapturedMain.run("status", "jdbc:flotilla://" + last + "/main");

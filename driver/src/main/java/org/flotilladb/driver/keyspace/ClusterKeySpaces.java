@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import java.sql.SQLException;
 import java.sql.SQLInvalidAuthorizationSpecException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -170,25 +171,34 @@ public final class ClusterKeySpaces {
         Envelope request = Envelope.newBuilder()
                 .setStatusRequest(NodeStatusRequest.getDefaultInstance())
                 .build();
-        List<CompletableFuture<List<NodeCounter>>> answers = new ArrayList<>();
+        // A node may also answer for the name of the whole cluster.
+        record Answer(String node, List<NodeCounter> lines) {}
+        List<CompletableFuture<Answer>> answers = new ArrayList<>();
         for (String host : hosts) {
-            CompletableFuture<List<NodeCounter>> answer = new CompletableFuture<>();
+            CompletableFuture<Answer> answer = new CompletableFuture<>();
             answers.add(answer);
             transport.request(host, request, STATUS_TIMEOUT_MS, new MessageTransport.ResponseHandler() {
                 @Override
                 public void onResponse(Envelope response) {
-                    answer.complete(NodeStatusRows.of(host, response.getStatusResponse()));
+                    long storeId = response.getStatusResponse().getStoreId();
+                    answer.complete(new Answer(
+                            storeId == 0 ? host : "" + storeId, NodeStatusRows.of(host, response.getStatusResponse())));
                 }
 
                 @Override
                 public void onFailure(MessageTransport.Failure failure) {
-                    answer.complete(
-                            List.of(new NodeCounter(host, "unreachable", NodeReports.reason(host, failure.message()))));
+                    answer.complete(new Answer(
+                            host,
+                            List.of(new NodeCounter(
+                                    host, "unreachable", NodeReports.reason(host, failure.message())))));
                 }
             });
         }
-        List<NodeCounter> lines = new ArrayList<>();
-        answers.forEach(answer -> lines.addAll(BlockingCalls.await(answer)));
-        return lines;
+        Set<String> seen = new HashSet<>();
+        return answers.stream()
+                .map(BlockingCalls::await)
+                .filter(answer -> seen.add(answer.node))
+                .flatMap(answer -> answer.lines.stream())
+                .toList();
     }
 }

@@ -171,13 +171,17 @@ public final class NodeReports {
             return "The new cluster has not started. It waits for " + waitsFor
                     + ". Start these nodes, or correct the list of peers.";
         }
-        int nodes = reports.size();
+        // Nodes that wait to join are no part of a majority.
+        long joining =
+                answers.stream().filter(status -> status.getStoreId() == 0).count();
+        running -= joining;
+        long nodes = reports.size() - joining;
         return running * 2 > nodes
                 ? "The cluster has no leader, although " + running + " of its " + nodes
                         + " nodes answer: look for the reason in their logs."
                 : "The cluster has no majority: only " + running + " of its " + nodes + " nodes "
                         + (running == 1 ? "answers" : "answer") + ", and it serves no statements. Start again "
-                        + missing + ".";
+                        + missing + ". If their directories are lost, see 'flotilla recover'.";
     }
 
     /** Returns the reason why one of these nodes serves no statements, or null if all of them serve. */

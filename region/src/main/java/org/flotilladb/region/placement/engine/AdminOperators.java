@@ -249,7 +249,7 @@ public final class AdminOperators {
     /** The error message for a Store that was removed from the cluster. */
     public static String hasLeft(long storeId) {
         return "Store " + Long.toHexString(storeId)
-                + " was removed from the cluster: to use its node again, start it with an empty directory and --join";
+                + " was removed from the cluster: to use its node again, start it with an empty directory and --join or --discover";
     }
 
     /** A Store that was killed recently is treated as running until its next heartbeat is overdue. */

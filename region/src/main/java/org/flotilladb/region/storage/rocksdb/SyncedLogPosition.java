@@ -66,7 +66,7 @@ final class SyncedLogPosition {
                             + ": acknowledged writes are lost (an old copy was restored, or the disk lost data after a"
                             + " successful fsync). If other nodes have copies, mark this Store there as gone"
                             + " (./flotilla cluster HOST:PORT gone STORE, or CALL FLOTILLA_STORE_GONE), then start it with an"
-                            + " empty directory and --join. If this is the only node, restore a backup, or accept the loss:"
+                            + " empty directory and --join or --discover. If this is the only node, restore a backup, or accept the loss:"
                             + " start ./flotilla server once with --accept-lost-log.");
         }
         if (!lost && acceptsLoss) {

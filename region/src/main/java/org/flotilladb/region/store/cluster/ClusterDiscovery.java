@@ -318,12 +318,16 @@ public final class ClusterDiscovery implements MessageHandler {
     /** What the search waits for, for messages. */
     public synchronized String waitsFor() {
         if (own == null) {
-            return "the start of its Store";
+            return found == null || found.storeId != 0
+                    ? "the start of its Store"
+                    : "the cluster at " + String.join(",", found.members) + " to accept it, which needs a majority";
         }
         String obstacle = obstacle();
-        return (obstacle.isEmpty()
-                        ? "the node at " + applicants().get(0).getAddress() + " to found the cluster"
-                        : obstacle)
+        ClusterApplicant first = applicants().get(0);
+        String founding = first.equals(own)
+                ? "further nodes to answer"
+                : "the node at " + first.getAddress() + " to found the cluster";
+        return (obstacle.isEmpty() ? founding : obstacle)
                 + (silent.isEmpty() ? "" : " (" + String.join("; ", silent.values()) + ")");
     }
 
@@ -363,7 +367,10 @@ public final class ClusterDiscovery implements MessageHandler {
                     .setSearch(answer(
                             request.getPlacementRequest().getClusterInfo().getSearch()));
         } else if (request.hasStatusRequest()) {
-            response.getStatusResponseBuilder().setWaitsFor(waitsFor());
+            Found cluster = found();
+            response.getStatusResponseBuilder()
+                    .setWaitsFor(waitsFor())
+                    .addAllOtherNodes(cluster == null ? List.of() : cluster.members);
         } else if (request.hasRegionRequest()) {
             response.getRegionResponseBuilder()
                     .getErrorBuilder()

@@ -39,7 +39,7 @@ public final class LogLossRecovery {
                             + " is not the only Store of its cluster. The loss of a log can be accepted only for a single Store."
                             + " Declare this Store gone on another node (./flotilla cluster HOST:PORT gone "
                             + Long.toHexString(known.getStoreId())
-                            + "), then start this one with an empty directory and --join.");
+                            + "), then start this one with an empty directory and --join or --discover.");
         }
         List<Long> groups = new ArrayList<>(List.of(PlacementGroup.GROUP_ID));
         RegionData.regions(data).stream().map(Region::getId).forEach(groups::add);

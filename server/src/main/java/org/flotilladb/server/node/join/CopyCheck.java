@@ -79,7 +79,7 @@ public final class CopyCheck {
             if (leftMs <= ATTEMPT_MS) {
                 throw new NodeStartException(problem
                         + " If the directory was moved, stop that process first. To add a node, start it with an empty"
-                        + " directory and --join.");
+                        + " directory and --join or --discover.");
             }
             if (leftMs == waitMs) {
                 notice.accept(problem + " This node waits for it for " + waitMs / 1000 + " s.");
@@ -113,7 +113,7 @@ public final class CopyCheck {
                     if (storeId == known.getStoreId()) {
                         throw new NodeStartException("This data directory is a copy: its Store "
                                 + Long.toHexString(storeId) + " runs at " + address
-                                + ". To add a node, start it with an empty directory and --join.");
+                                + ". To add a node, start it with an empty directory and --join or --discover.");
                     }
                 });
         return late.stream().filter(CopyCheck::acceptsConnections).findFirst().orElse(null);

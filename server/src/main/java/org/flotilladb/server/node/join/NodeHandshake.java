@@ -110,7 +110,7 @@ public final class NodeHandshake implements HandshakePolicy {
         }
         if (isLost(remote)) {
             return "the cluster was recovered without Store " + Long.toHexString(remote.getStoreId())
-                    + ", and its data are outdated: start the node with an empty directory and --join to come back";
+                    + ", and its data are outdated: start the node with an empty directory and --join or --discover to come back";
         }
         if (ownCluster != 0 && remote.getClusterId() != 0 && ownCluster != remote.getClusterId()) {
             return "it belongs to cluster " + Long.toHexString(remote.getClusterId()) + ", this node to "
@@ -218,7 +218,7 @@ public final class NodeHandshake implements HandshakePolicy {
     private String rejectStore(Handshake remote, boolean sameList) {
         if (hasLeft(remote)) {
             return "Store " + Long.toHexString(remote.getStoreId())
-                    + " has left this cluster: start the node with an empty directory and --join to come back";
+                    + " has left this cluster: start the node with an empty directory and --join or --discover to come back";
         }
         KnownCluster known = cluster;
         if (!sameList

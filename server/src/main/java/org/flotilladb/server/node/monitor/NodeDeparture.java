@@ -107,7 +107,7 @@ public final class NodeDeparture {
         }
         if (state == HandOverState.HAND_OVER_NO_SUCCESSOR) {
             LOG.error(
-                    "THE DATA END WITH THIS NODE: it is the last one of its cluster that runs, and its directory is ephemeral. Only this directory or a backup can bring them back");
+                    "THE DATA END WITH THIS NODE: no other node stays to take them over, and its directory is ephemeral. Only a backup, or the directories of the nodes that ended last, can bring them back");
         } else {
             LOG.error(
                     "This node ends with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority",

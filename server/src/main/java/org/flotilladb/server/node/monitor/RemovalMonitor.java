@@ -45,13 +45,13 @@ public final class RemovalMonitor implements AutoCloseable {
         if (store.hasLeft()) {
             fatal.accept("Store " + Long.toHexString(store.storeId())
                     + " has left the cluster, and its data directory cannot be used again. To add the node again,"
-                    + " start it with an empty directory and --join.");
+                    + " start it with an empty directory and --join or --discover.");
             return;
         }
         if (store.isCopy()) {
             fatal.accept("Another process runs Store " + Long.toHexString(store.storeId())
                     + " and started earlier, so this node stops. One data directory is a copy of the other. To add"
-                    + " a node, start it with an empty directory and --join.");
+                    + " a node, start it with an empty directory and --join or --discover.");
             return;
         }
         if (store.isDrained() && !reported) {
