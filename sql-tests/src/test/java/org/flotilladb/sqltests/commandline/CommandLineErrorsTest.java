@@ -223,7 +223,7 @@ class CommandLineErrorsTest {
                         folder.resolve("fill.sql").toString()));
         StringBuilder sql = new StringBuilder("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR);\n");
         for (int i = 1; i <= 1000; i++) {
-            sql.append("INSERT INTO t VALUES (").append(i).append(", REPEAT(RANDOM_UUID(), 10000));\n");
+            sql.append("INSERT INTO t VALUES (").append(i).append(", RAWTOHEX(SECURE_RAND(180000)));\n");
             sql.append("SELECT ").append(i).append(" AS done;\n");
         }
         Files.writeString(folder.resolve("fill.sql"), sql);
