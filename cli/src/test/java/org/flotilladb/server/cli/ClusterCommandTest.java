@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -82,6 +83,7 @@ class ClusterCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void operatorsListsLeaderTransferAndPeerMove() throws SQLException {
         String region = value("SELECT REGION_ID FROM FLOTILLA.REGIONS");
         String peers = value("SELECT PEERS FROM FLOTILLA.REGIONS");

@@ -16,6 +16,7 @@ import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,6 +107,7 @@ class RecoverCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void severalSurvivorsFormOneCluster() {
         stopAll();
         CapturedMain recovered =

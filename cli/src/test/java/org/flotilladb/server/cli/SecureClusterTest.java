@@ -363,6 +363,7 @@ class SecureClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("heavy")
     void administratorOpensDatabaseOfApplicationThatWasFirst(boolean nodeOpensMain) throws Exception {
         String node = ReservedPorts.address();
         String own = ";CERTS=" + certificates.resolve("localhost");

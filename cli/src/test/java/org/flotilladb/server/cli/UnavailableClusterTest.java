@@ -19,6 +19,7 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ class UnavailableClusterTest {
     }
 
     @Test
+    @Tag("heavy")
     void statusWithoutMajorityPrintsKnowledgeOfLastNode() {
         for (int i = 0; i < 3; i++) {
             start(i);

@@ -477,9 +477,11 @@ class OnlineChangeTest {
                         other,
                         "CREATE TABLE more(id INT PRIMARY KEY, a INT UNIQUE)",
                         "ALTER TABLE parent ADD COLUMN more INT");
+                SqlSession impatient = sql.session();
+                run(impatient, "SET LOCK_TIMEOUT 100");
                 assertEquals(
                         "HYT00",
-                        fails(other, "CALL 1; ALTER TABLE t DROP COLUMN g").getSQLState());
+                        fails(impatient, "CALL 1; ALTER TABLE t DROP COLUMN g").getSQLState());
                 assertSound();
                 new Thread(() -> {
                             Progress.listen(text -> waits.countDown());

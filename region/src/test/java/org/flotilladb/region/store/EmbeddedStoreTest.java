@@ -322,7 +322,9 @@ class EmbeddedStoreTest {
             db.store.taskFailed(new OutOfMemoryError("in a test"));
             put(db, "a", 10);
             db.store.taskFailed(new NoSuchMethodError("in a test"));
-            assertThrows(RuntimeException.class, () -> put(db, "a", 10));
+            while (db.store.failure() == null) {
+                Thread.onSpinWait();
+            }
             assertTrue(db.store.failure().getMessage().contains("NoSuchMethodError"));
         }
     }

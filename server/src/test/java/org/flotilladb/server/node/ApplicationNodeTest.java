@@ -23,6 +23,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -296,6 +297,7 @@ class ApplicationNodeTest {
     }
 
     @Test
+    @Tag("heavy")
     void nodeWithLostDirectoryReportsCauseToEachConnectionOrIsReplaced() throws Exception {
         List<String> peers = Stream.concat(Stream.of(listen), ReservedPorts.addresses(2).stream())
                 .toList();

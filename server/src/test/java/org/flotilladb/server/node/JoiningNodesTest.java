@@ -52,6 +52,7 @@ import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,7 @@ class JoiningNodesTest {
     }
 
     @Test
+    @Tag("heavy")
     void joinedNodesReplaceFirstNode() throws Exception {
         String file = "jdbc:flotilla:file:" + folder.resolve("shop");
         try (Connection connection = DriverManager.getConnection(file)) {

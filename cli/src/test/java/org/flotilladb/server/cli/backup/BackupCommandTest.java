@@ -25,6 +25,7 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +113,7 @@ class BackupCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void administratorOfAProtectedClusterReplacesAnEmptyDatabase() throws Exception {
         statement.execute("CREATE USER sa PASSWORD 'secret' ADMIN");
         run("backup", SOURCE, backups);
