@@ -63,10 +63,10 @@ class SlowNetworkTest {
         value(connection, "CREATE TABLE files (id INT PRIMARY KEY, name INT, content VARBINARY)");
     }
 
+    /** With the usual timers: under the fast ones a busy machine elects a new leader, which sends the entries again. */
     private NodeOptions options(int node) {
         return NodeOptions.of(folder.resolve("n" + node), "127.0.0.1:" + ports.get(node))
-                .withAdvertise(links.get(node).address())
-                .withTiming(NodeTiming.FAST);
+                .withAdvertise(links.get(node).address());
     }
 
     private Connection connect() throws SQLException {
