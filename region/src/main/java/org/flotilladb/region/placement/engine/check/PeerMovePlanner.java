@@ -78,10 +78,14 @@ public final class PeerMovePlanner {
         return cluster.policy().movesPerStore() * (urgent ? 2 : 1);
     }
 
-    /** A learner that has caught up, is not needed for another purpose and may stay on its Store; or null. */
+    /**
+     * A learner that is not needed for another purpose and may stay on its Store; or null. It has caught up, or still receives
+     * the copy that a former leader of the Placement Driver has ordered.
+     */
     Peer spareLearner(RegionView region) {
         for (Peer learner : region.learners()) {
-            if (cluster.isLive(region, learner)
+            if ((cluster.isLive(region, learner)
+                            || (cluster.isReceiving(learner.getStoreId()) && !region.corrupt(learner)))
                     && !cluster.isWitness(learner)
                     && !cluster.isReadReplica(learner)
                     && cluster.acceptsPeers(cluster.store(learner.getStoreId()))) {

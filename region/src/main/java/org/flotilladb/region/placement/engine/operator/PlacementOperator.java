@@ -1,9 +1,9 @@
 package org.flotilladb.region.placement.engine.operator;
 
 import java.util.List;
+import org.flotilladb.proto.PeerChangeKind;
 import org.flotilladb.region.placement.engine.view.ClusterView;
 import org.flotilladb.region.placement.engine.view.RegionView;
-import org.flotilladb.region.placement.engine.view.StoreView;
 
 /**
  * A decision about one Region, as a sequence of steps. Each Region has at most one running operator. Each step leaves
@@ -178,15 +178,16 @@ public final class PlacementOperator {
         return !(step() instanceof OperatorStep.ChangePeers) || askedInConfVersion == confVersion;
     }
 
-    /** A step that copies data is not late while its Store receives a snapshot. A stalled transfer ends by itself. */
+    /** A step that waits for the data of a learner is not late while these arrive. */
     boolean late(ClusterView cluster) {
         long tookNs = cluster.nowNs() - stepSinceNs;
-        if (!(step() instanceof OperatorStep.ChangePeers change) || change.addsTo() == 0) {
+        if (!(step() instanceof OperatorStep.ChangePeers step)) {
             return tookNs > STEP_NS;
         }
-        StoreView store = cluster.store(change.addsTo());
-        return tookNs > ADD_NS
-                && (store == null || !cluster.isConnected(store) || store.last().getReceivingSnapshots() == 0);
+        return tookNs > (step.addsTo() == 0 ? STEP_NS : ADD_NS)
+                && step.changes().stream()
+                        .noneMatch(change -> change.getKind() != PeerChangeKind.REMOVE
+                                && cluster.isReceiving(change.getPeer().getStoreId()));
     }
 
     void end(State how, String why, long nowNs) {

@@ -177,6 +177,12 @@ public final class ClusterView {
         return isConnected(stores.get(peer.getStoreId())) && region.isCaughtUp(peer);
     }
 
+    /** Whether the Store receives a snapshot of any Region. A stalled transfer ends by itself. */
+    public boolean isReceiving(long storeId) {
+        StoreView store = stores.get(storeId);
+        return isConnected(store) && store.last().getReceivingSnapshots() > 0;
+    }
+
     /** Whether enough voters respond to commit entries. */
     public boolean hasQuorum(RegionView region) {
         int live = 0;

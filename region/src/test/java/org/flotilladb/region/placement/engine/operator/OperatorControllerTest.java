@@ -125,6 +125,31 @@ class OperatorControllerTest {
     }
 
     @Test
+    void learnerOfFormerLeaderKeepsItsTransferAndIsPromoted() {
+        Peer learner = Peer.newBuilder()
+                .setId(9)
+                .setStoreId(3)
+                .setRole(PeerRole.LEARNER)
+                .build();
+        for (int i = 0; i < 3000; i++) {
+            for (long id = 1; id <= 3; id++) {
+                engine.heartbeat(
+                        StoreHeartbeat.newBuilder()
+                                .setStoreId(id)
+                                .setReceivingSnapshots(id == 3 ? 1 : 0)
+                                .build(),
+                        nowNs);
+            }
+            assertNull(report(2, learner));
+            engine.pass(nowNs);
+        }
+        assertEquals(
+                List.of("promote peer 9 on Store 3"),
+                engine.operatorStatus(nowNs).getRunning(0).getStepsList());
+        assertEquals(0, engine.operatorStatus(nowNs).getFinishedCount());
+    }
+
+    @Test
     void changedMembershipCancelsRequestedPeer() {
         Peer first = addition(1);
         // The peer may have been added and removed between the two heartbeats.
