@@ -18,7 +18,6 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.cluster.TimestampLimit;
-import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.command.TimestampRequests;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
@@ -26,6 +25,7 @@ import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
 import org.flotilladb.region.store.maintenance.SpaceReclaimer;
+import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestRequests;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.PendingCommand;
@@ -70,6 +70,7 @@ final class RequestDispatcher {
             ReplicaRegistry regions,
             LocalReader reader,
             NewestRequests newest,
+            TimestampRequests reads,
             Consumer<RegionPeer> touch,
             PlacementHost placement,
             PlacementConnection cluster,
@@ -83,7 +84,7 @@ final class RequestDispatcher {
         this.regions = regions;
         this.reader = reader;
         this.newest = newest;
-        this.reads = new TimestampRequests(reader, settings.rowPrograms());
+        this.reads = reads;
         this.touch = touch;
         this.placement = placement;
         this.cluster = cluster;

@@ -32,9 +32,10 @@ import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.PlacementHost;
-import org.flotilladb.region.store.command.LocalReader;
+import org.flotilladb.region.store.command.TimestampRequests;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
@@ -53,9 +54,10 @@ import org.flotilladb.region.store.maintenance.SafePointPropagator;
 import org.flotilladb.region.store.maintenance.SpaceReclaimer;
 import org.flotilladb.region.store.maintenance.SplitChecker;
 import org.flotilladb.region.store.maintenance.StaleLockResolver;
+import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
 import org.flotilladb.region.store.read.NewestRequests;
-import org.flotilladb.region.store.replica.ReadStates;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -103,6 +105,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final RegionMaintenance watch;
     private final InboundMessages inbound;
     private final RequestDispatcher requests;
+    private final PeersByKey byKey = new PeersByKey();
     private final LocalReader reader;
     private final NewestReader newest;
     private final LogSyncer syncer;
@@ -127,9 +130,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             RandomSource random,
             MessageTransport transport,
             LogStore logs,
-            KvStore data,
+            KvStore stored,
             Consumer<KnownCluster> identity,
             FailureListener failures) {
+        BlockStore data = new BlockStore(stored, settings.blocks(), settings.failPoints());
         settings.role().claim(data);
         this.settings = settings;
         this.scheduler = scheduler;
@@ -158,16 +162,15 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         health = new ReplicaHealth(settings, clock, background, loop, logs, data, counters);
         LocalReader.Failed unreadable = (peer, rangeVersion, e) ->
                 loop.submit(() -> health.unreadableToClient(peer.region().getId(), rangeVersion, e));
-        reader = new LocalReader(data, counters, unreadable);
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         IncomingSnapshots incoming =
                 new IncomingSnapshots(settings.members(), data, background, transport, loop, settings.failPoints());
-        regions = new ReplicaRegistry(resources, random, cluster, reader, outgoing, incoming, health, this::touch);
-        ReadStates states = regions.readStates();
-        newest = new NewestReader(resources, states, reader, scheduler, this::wantLease, readSample::record);
+        regions = new ReplicaRegistry(resources, random, cluster, byKey, outgoing, incoming, health, this::touch);
+        reader = new LocalReader(resources, regions.readStates(), unreadable);
+        newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);
         // The keys of other processes do not show what the application here reads.
-        NewestReader forOthers = new NewestReader(resources, states, reader, scheduler, this::wantLease, key -> {});
+        NewestReader forOthers = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, key -> {});
         SplitChecker.Work work = new SplitChecker.Work(data, background, loop::submit, this::unreadable);
         SafePointPropagator safePoints = new SafePointPropagator(
                 clock,
@@ -193,6 +196,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 regions,
                 reader,
                 new NewestRequests(forOthers),
+                new TimestampRequests(byKey, reader, settings.rowPrograms()),
                 peer -> touch(peer.group()),
                 placement,
                 cluster,
@@ -274,6 +278,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         regions.tick(now);
         watch.tick();
         newest.tick();
+        resources.data().tick();
         if (settings.role() == StoreRole.APPLICATION) {
             readSample.tick();
         }
@@ -346,14 +351,14 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     @Override
     public Read get(byte[] key, long readTs) {
         readSample.record(key);
-        newest.readAtTimestamp(key, false);
+        newest.readAtTimestamp(key, null, false);
         return reader.get(key, readTs);
     }
 
     @Override
     public Page scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long readTs) {
         readSample.record(start);
-        newest.readAtTimestamp(reverse ? end : start, reverse);
+        newest.readAtTimestamp(start, end, reverse);
         return reader.scan(start, end, reverse, limit, maxBytes, readTs);
     }
 
@@ -525,7 +530,12 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
      * outdated.
      */
     public long[] regionsAndLeaders() {
-        return reader.regionsAndLeaders();
+        return byKey.regionsAndLeaders();
+    }
+
+    /** The heap that the newest rows take in memory. */
+    public long blockBytes() {
+        return resources.data().blockBytes();
     }
 
     /** The data store, for tests and checks. */
@@ -617,6 +627,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         if (stop.isClosed()) {
             return;
         }
+        resources.data().close();
         loop.submit(() -> round(true));
         loop.submit(() -> {
             if (!stop.isClosed()) {

@@ -12,7 +12,8 @@
  * <li>{@code Messages}: Raft messages to and from the wire format.
  * <li>{@code Requests}: passes each request to the loop, and returns exactly one response.
  * <li>{@code Cluster}: communication with the Placement Driver.
- * <li>{@code LocalReader} and the package {@code read}: reads on the caller's thread, which bypass the loop.
+ * <li>The package {@code read}: reads on the caller's thread, which bypass the loop.
+ * <li>The package {@code blocks}: the newest rows in memory.
  * <li>{@code OutgoingSnapshots}, {@code IncomingSnapshots} and {@code Installer}: snapshots for peers that lack too
  *     many log entries.
  * </ul>

@@ -60,23 +60,25 @@ import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
+import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.command.CommandExecutor;
-import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.mvcc.VersionPruner;
+import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.ServingState;
 import org.flotilladb.region.store.replica.StoreContext;
 import org.flotilladb.region.store.txn.PendingCommand;
-import org.flotilladb.region.store.txn.VersionCache;
 import org.flotilladb.region.store.txn.WaitForGraph;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
@@ -107,6 +109,7 @@ class RegionPeerTest {
     private final TestClock clock = new TestClock();
     private final LeaseClock leases = new LeaseClock(clock, SETTINGS, FailPoints.OFF);
     private final HookedStore data = new HookedStore();
+    private final BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(1 << 20)), FailPoints.OFF);
     private final OneRegion context = new OneRegion();
     private final RegionPeer peer = new RegionPeer(context, REGION, 1);
     private final LogStore otherLogs = new MemoryLogStore();
@@ -122,7 +125,14 @@ class RegionPeerTest {
             index -> null,
             leases);
     private boolean appendsLost;
-    private final LocalReader reader = new LocalReader(data, new StoreCounters(), (unreadable, rangeVersion, e) -> {
+    private final StoreResources resources = new StoreResources(
+            StoreSettings.of(1, List.of("s101"), SETTINGS, false),
+            clock,
+            leases,
+            context.logs,
+            blocks,
+            context.counters);
+    private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {
         throw e;
     });
 
@@ -136,22 +146,22 @@ class RegionPeerTest {
     }
 
     @Test
-    void statementReadsNoRowsAfterItsPeerWasRemoved() {
+    void statementKeepsItsRowsAfterItsPeerWasRemoved() {
         serve();
-        reader.add(peer);
         write(200);
         settle();
-        StoreSettings settings = StoreSettings.of(1, List.of("s101"), SETTINGS, false);
-        StoreResources resources = new StoreResources(settings, clock, leases, context.logs, data, context.counters);
-        NewestReader newest = new NewestReader(resources, context.readStates, reader, null, wanting -> {}, key -> {});
+        NewestReader newest = new NewestReader(resources, reader, new PeersByKey(), null, wanting -> {}, key -> {});
         try (NewestRows rows = newest.open(KEY, false, null)) {
             assertArrayEquals(VALUE, rows.get(KEY).value());
             // A notice of the removal deletes the rows without an applied entry.
-            KvBatch batch = data.batch();
+            KvBatch batch = blocks.batch();
             peer.remove(REGION, 0, 0, batch);
             RegionData.delete(batch, REGION);
-            data.write(batch);
-            assertSame(Page.NOT_SERVED, rows.scan(KEY, null, false, 10, 1000));
+            blocks.write(batch);
+            assertEquals(1, rows.scan(KEY, null, false, 10, 1000).rows().size());
+        }
+        try (NewestRows rows = newest.open(KEY, false, null)) {
+            assertSame(Read.NOT_SERVED, rows.get(KEY));
         }
     }
 
@@ -184,14 +194,14 @@ class RegionPeerTest {
     }
 
     /**
-     * An in-memory store with hooks: before a snapshot is taken, after a version was read, and before a batch becomes
+     * An in-memory store with hooks: before and after a snapshot is taken, and before a batch becomes
      * visible.
      */
     private static final class HookedStore implements KvStore {
         private final KvStore inner = new MemoryKvStore();
         final ArrayDeque<Runnable> beforeSnapshot = new ArrayDeque<>();
         final ArrayDeque<Runnable> beforeWrite = new ArrayDeque<>();
-        final ArrayDeque<Runnable> afterLook = new ArrayDeque<>();
+        final ArrayDeque<Runnable> afterSnapshot = new ArrayDeque<>();
         int cursorCount;
 
         @Override
@@ -199,7 +209,11 @@ class RegionPeerTest {
             if (!beforeSnapshot.isEmpty()) {
                 beforeSnapshot.poll().run();
             }
-            return inner.snapshot();
+            KvSnapshot taken = inner.snapshot();
+            if (!afterSnapshot.isEmpty()) {
+                afterSnapshot.poll().run();
+            }
+            return taken;
         }
 
         @Override
@@ -258,11 +272,7 @@ class RegionPeerTest {
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
-            Pair found = inner.first(family, key, upper);
-            if (family == Family.WRITE && !afterLook.isEmpty()) {
-                afterLook.poll().run();
-            }
-            return found;
+            return inner.first(family, key, upper);
         }
 
         @Override
@@ -317,7 +327,6 @@ class RegionPeerTest {
         final LogStore logs = new MemoryLogStore();
         final StoreCounters counters = new StoreCounters();
         final ReadStates readStates = new ReadStates();
-        final VersionCache versions = new VersionCache(16);
         final WaitForGraph lockWaits = new WaitForGraph(waits -> {}, counters, FailPoints.OFF, 0);
         final ReplicaHealth health = new ReplicaHealth(
                 StoreSettings.of(1, List.of("s101"), SETTINGS, false), clock, null, null, logs, data, counters);
@@ -334,18 +343,13 @@ class RegionPeerTest {
         }
 
         @Override
-        public KvStore data() {
-            return data;
+        public BlockStore data() {
+            return blocks;
         }
 
         @Override
         public ReadStates readStates() {
             return readStates;
-        }
-
-        @Override
-        public VersionCache versions() {
-            return versions;
         }
 
         @Override
@@ -484,7 +488,7 @@ class RegionPeerTest {
             logs.write(batch, sync);
             group.written(0);
             group.synced(0, (from, message) -> keep(message, sent));
-            ApplyBatch effects = new ApplyBatch(data);
+            ApplyBatch effects = new ApplyBatch(blocks);
             group.apply(effects);
             if (group == peer.group()) {
                 effects.write();
@@ -510,7 +514,6 @@ class RegionPeerTest {
     /** Elects the peer. It requests a timestamp, which it needs before it serves, and does not receive it yet. */
     private void elect() {
         peer.start(false);
-        reader.add(peer);
         for (int i = 0; i < 100 && !peer.group().node().isLeader(); i++) {
             tick();
         }
@@ -614,37 +617,33 @@ class RegionPeerTest {
         write(200);
         settle();
         assertNotSame(Read.NOT_SERVED, reader.get(KEY, 300));
-        data.afterLook.add(() -> event.happen(this));
+        data.afterSnapshot.add(() -> event.happen(this));
         assertSame(Read.NOT_SERVED, reader.get(NOT_KNOWN, 300));
-        assertTrue(data.afterLook.isEmpty());
+        assertTrue(data.afterSnapshot.isEmpty());
     }
 
     @Test
-    void localReadUsesCachedVersionUntilNextCommit() {
+    void localReadBelowNewestVersionFindsOlderOne() {
         serve();
         write(200);
         settle();
-        data.afterLook.add(() -> {});
         assertEquals('v', reader.get(KEY, 300).value()[0]);
-        assertEquals(1, data.afterLook.size(), "a cached version was read from the store");
-        data.afterLook.clear();
         write(310);
         settle();
         assertEquals('v', reader.get(KEY, 400).value()[0]);
-        // Below the commit timestamp of the newest version the reader needs an older one, which is not cached.
         assertEquals('v', reader.get(KEY, 300).value()[0]);
         assertSame(Read.ABSENT, reader.get(KEY, 150));
     }
 
     @Test
-    void slowReaderDoesNotCacheOutdatedVersion() {
+    void readThatACommitOvertakesKeepsItsTimestamp() {
         serve();
-        data.afterLook.add(() -> {
+        data.afterSnapshot.add(() -> {
             write(320);
             settle();
         });
         assertSame(Read.ABSENT, reader.get(KEY, 300));
-        assertTrue(data.afterLook.isEmpty());
+        assertTrue(data.afterSnapshot.isEmpty());
         assertEquals('v', reader.get(KEY, 400).value()[0]);
     }
 
@@ -856,7 +855,7 @@ class RegionPeerTest {
         context.asksForTimestamp.accept(100);
         peer.servingState.retryTimestamp();
         assertSame(Read.NOT_SERVED, reader.get(KEY, 300));
-        assertEquals(ServingState.Published.NONE, peer.publishedState());
+        assertNull(peer.reads.state());
     }
 
     @Test

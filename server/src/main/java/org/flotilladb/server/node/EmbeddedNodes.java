@@ -141,7 +141,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         return StoreSettings.of(nodeId, addresses, GroupSettings.DEFAULT, true)
                 .withSplits(splits)
                 .withLogs(LogSettings.ofMemory(MemoryBudget.logBytes() / addresses.size()))
-                .withKnownVersions(MemoryBudget.knownVersions())
+                .withBlocks(MemoryBudget.BLOCKS)
                 .withPlacement(PlacementSettings.newBuilder()
                         .setRetentionMs(RETENTION_MS)
                         .build());

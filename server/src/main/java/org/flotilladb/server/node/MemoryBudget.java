@@ -5,15 +5,15 @@ import java.lang.management.ManagementFactory;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
 
 /** Sizes of the caches of a Store, as shares of the heap of this process or of the memory of its machine. */
 final class MemoryBudget {
-    /** The largest usual size of a key, its version and their objects. */
-    private static final int KNOWN_VERSION_BYTES = 512;
+    /** The newest rows of all Stores in this process take at most an eighth of the heap together. */
+    static final BlockSettings BLOCKS =
+            BlockSettings.of(new BlockMemory(Runtime.getRuntime().maxMemory() / 8));
 
-    private static final int VERSIONS_SHARE = 32;
-    private static final int MIN_KNOWN_VERSIONS = 1 << 12;
-    private static final int MAX_KNOWN_VERSIONS = 1 << 20;
     private static final int LOG_SHARE = 16;
 
     private static final int BLOCK_CACHE_SHARE = 16;
@@ -44,12 +44,6 @@ final class MemoryBudget {
         return machineBytes == 0 || wanted.totalBytes() <= leftBytes
                 ? wanted
                 : DataMemory.of(Math.max(MIN_DATA_BYTES, leftBytes));
-    }
-
-    /** The number of keys whose newest versions a Store caches: at most a 32nd of the heap, and a power of two. */
-    static int knownVersions() {
-        long fitting = Runtime.getRuntime().maxMemory() / VERSIONS_SHARE / KNOWN_VERSION_BYTES;
-        return (int) Long.highestOneBit(Math.max(MIN_KNOWN_VERSIONS, Math.min(fitting, MAX_KNOWN_VERSIONS)));
     }
 
     /** The memory for the newest entries of all Raft logs in this process: at most a 16th of the heap. */

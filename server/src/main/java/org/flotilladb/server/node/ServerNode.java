@@ -220,7 +220,7 @@ public final class ServerNode implements AutoCloseable {
                             .withRowPrograms(SqlRowProgram::load)
                             .withFoundingByAll()
                             .withSplits(options.splits())
-                            .withKnownVersions(MemoryBudget.knownVersions())
+                            .withBlocks(MemoryBudget.BLOCKS)
                             .withLogs(limits.logs())
                             .withDisk(disk::usableBytes, disk.reserveBytes())
                             .withCapacityBytes(disk.capacityBytes()),

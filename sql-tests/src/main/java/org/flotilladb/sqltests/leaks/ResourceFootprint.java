@@ -25,12 +25,15 @@ record ResourceFootprint(TreeMap<String, Long> instances, long heapBytes, int th
     /** The number of files that RocksDB adds to open databases before it merges them. */
     private static final int MAX_TABLE_FILES = 15;
 
-    /** The largest number of these objects in each Store: cached versions and entries of the Raft logs. */
+    /** The largest number of these objects in each Store: blocks of rows and entries of the Raft logs. */
     private static final Set<String> BOUNDED = Set.of(
             "org.flotilladb.proto.KeyWrite",
             "org.flotilladb.raft.Entry",
-            "org.flotilladb.region.runtime.KvReader$Pair",
-            "org.flotilladb.region.store.txn.VersionCache$Entry");
+            "org.flotilladb.region.store.blocks.BlockSlot",
+            "org.flotilladb.region.store.blocks.RowBlock",
+            "org.flotilladb.region.store.blocks.RowBlock$Horizon",
+            "org.flotilladb.region.store.blocks.RowChange",
+            "org.flotilladb.region.store.mvcc.KeySpan");
 
     static ResourceFootprint take() {
         TreeMap<String, Long> instances = new TreeMap<>();

@@ -15,10 +15,13 @@ import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.testkit.simulation.check.BlockComparison;
 import org.flotilladb.testkit.simulation.check.ClusterInvariants;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.flotilladb.testkit.simulation.runtime.SimCrash;
@@ -42,6 +45,7 @@ final class SimServer {
     private final RandomSource random;
     private SimNode node;
     private Store store;
+    private SimulationFailure blocksFailure;
     /** Whether the node is an initial member. Otherwise it joins the cluster. */
     private final boolean initialMember;
     /** Whether the first incarnation runs a release without cluster versions. The next one is upgraded. */
@@ -168,10 +172,20 @@ final class SimServer {
                 .withSplits(world.splitSettings())
                 .withPlacement(world.placementSettings())
                 .withDisk(() -> usableBytes, RESERVE_BYTES)
-                // A small cache, so that keys are evicted from it.
-                .withKnownVersions(64)
+                .withBlocks(blocks())
                 .withHighestVersion(beginsOld && incarnations == 1 ? ClusterVersion.INITIAL : ClusterVersion.HIGHEST)
                 .withFailPoints(failPoints);
+    }
+
+    /** Small blocks, so that they are split and merged. On every second node they are also evicted often. */
+    private BlockSettings blocks() {
+        BlockMemory heap = new BlockMemory(id % 2 == 0 ? 12 << 10 : 256 << 10);
+        return new BlockSettings(heap, 4, 512, new BlockComparison(this::blocksDiffer));
+    }
+
+    /** A Store answers a request that throws an exception with an error, so the failure is thrown after the task. */
+    private void blocksDiffer(String how) {
+        blocksFailure = blocksFailure == null ? new SimulationFailure("node " + id + ": " + how) : blocksFailure;
     }
 
     private void open(RandomSource life, FailPoints failPoints) {
@@ -205,6 +219,9 @@ final class SimServer {
         world.network().register(address, node, opened);
         SimNode mine = node;
         node.afterEachTask(() -> {
+            if (blocksFailure != null) {
+                throw blocksFailure;
+            }
             if (mine == node && opened.failure() == null) {
                 world.invariants().look(id, opened.storeId() != 0, opened.peers(), logs, seen);
                 checkQuarantined(opened.corruptRegions());

@@ -29,6 +29,7 @@ import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.flotilladb.testkit.simulation.runtime.SimulationFailure;
 import org.junit.jupiter.api.Test;
@@ -128,7 +129,6 @@ class ReplicaCheckScenarioTest {
         world.await("it is written", LIMIT_MS, beginToPut(value));
     }
 
-    /** Uses a scan, because a leader may know the newest version without reading the disk. */
     private String read() {
         byte[] end = Arrays.copyOf(KEY, KEY.length + 1);
         var page = world.clients().get(1).client().begin(false).scan(KEY, end, false, 1, 1000);
@@ -149,11 +149,20 @@ class ReplicaCheckScenarioTest {
         KvBatch batch = server.data().batch();
         batch.put(Family.WRITE, row.key(), wrong);
         server.data().write(batch);
+        evictRow(server);
     }
 
     /** Damages the value on this node's disk, so that reads fail. */
     private void damageRow(SimServer server) {
         server.data().damaged().add(Family.WRITE, newest(server).key());
+        evictRow(server);
+    }
+
+    /** The removal of an empty range drops the block of the row, so that the next read needs the disk. */
+    private static void evictRow(SimServer server) {
+        KvBatch batch = server.store().data().batch();
+        batch.deleteRange(Family.WRITE, MvccKeys.prefix(KEY), MvccKeys.prefix(KEY));
+        server.store().data().write(batch);
     }
 
     private RegionResponse ask(RegionRequest.Builder request) {

@@ -2,7 +2,6 @@ package org.flotilladb.testkit.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
@@ -11,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,7 +56,7 @@ class ReplicaReadScenarioTest extends ReadScenario {
     }
 
     @Test
-    void openReadIsConsistentOrRejected() {
+    void openReadKeepsItsMoment() {
         form();
         awaitLeases();
         for (SimServer server : world.servers()) {
@@ -69,22 +67,8 @@ class ReplicaReadScenarioTest extends ReadScenario {
                 write(Integer.parseInt(before) + 1);
                 pass(100);
                 assertEquals(before, WorkloadKeys.text(steady.get(KEY).value()));
-                assertSame(Read.NOT_SERVED, few.get(KEY));
-                assertEquals(ReadObstacle.ROW_CHANGED, few.obstacle());
+                assertEquals(before, text(few.get(KEY)));
             }
-        }
-    }
-
-    @Test
-    void seededBugWithInconsistentReadIsDetected() {
-        form("newest-rows-of-two-moments");
-        awaitLeases();
-        SimServer server = world.servers().get(0);
-        try (NewestRows few = server.store().newest(KEY, false)) {
-            assertEquals("0", text(few.get(KEY)));
-            write(1);
-            pass(100);
-            assertEquals("1", WorkloadKeys.text(few.get(KEY).value()), "the check above does not depend on the rule");
         }
     }
 

@@ -34,7 +34,7 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public Pair first(Family family, byte[] key, byte[] upper) {
-        return first(roots[family.ordinal()], key, upper, null);
+        return new Snapshot(roots).first(family, key, upper);
     }
 
     @Override
@@ -138,34 +138,6 @@ public final class MemoryKvStore implements KvStore {
     @Override
     public void close() {}
 
-    /** @param last receives the leaf of the result, unless it is null */
-    private static Pair first(Node root, byte[] key, byte[] upper, Snapshot last) {
-        Node node = root;
-        Node nextAbove = null;
-        while (!node.leaf()) {
-            int index = OrderedTree.childIndex(node, key);
-            if (index + 1 < node.size) {
-                nextAbove = node.children[index + 1];
-            }
-            node = node.children[index];
-        }
-        int at = OrderedTree.lowerBound(node, key);
-        if (at == node.size) {
-            if (nextAbove == null) {
-                return null;
-            }
-            node = nextAbove;
-            while (!node.leaf()) {
-                node = node.children[0];
-            }
-            at = 0;
-        }
-        if (last != null) {
-            last.versionsLeaf = node;
-        }
-        return pairBelow(node, at, upper);
-    }
-
     private static Pair pairBelow(Node leaf, int at, byte[] upper) {
         byte[] found = leaf.keys[at];
         return upper != null && Arrays.compareUnsigned(found, upper) >= 0 ? null : new Pair(found, leaf.values[at]);
@@ -189,9 +161,34 @@ public final class MemoryKvStore implements KvStore {
         public Pair first(Family family, byte[] key, byte[] upper) {
             Node near = family == Family.WRITE ? versionsLeaf : null;
             int at = near == null ? 0 : OrderedTree.lowerBound(near, key);
-            return at > 0 && at < near.size
-                    ? pairBelow(near, at, upper)
-                    : MemoryKvStore.first(roots[family.ordinal()], key, upper, family == Family.WRITE ? this : null);
+            return at > 0 && at < near.size ? pairBelow(near, at, upper) : search(family, key, upper);
+        }
+
+        private Pair search(Family family, byte[] key, byte[] upper) {
+            Node node = roots[family.ordinal()];
+            Node nextAbove = null;
+            while (!node.leaf()) {
+                int index = OrderedTree.childIndex(node, key);
+                if (index + 1 < node.size) {
+                    nextAbove = node.children[index + 1];
+                }
+                node = node.children[index];
+            }
+            int at = OrderedTree.lowerBound(node, key);
+            if (at == node.size) {
+                if (nextAbove == null) {
+                    return null;
+                }
+                node = nextAbove;
+                while (!node.leaf()) {
+                    node = node.children[0];
+                }
+                at = 0;
+            }
+            if (family == Family.WRITE) {
+                versionsLeaf = node;
+            }
+            return pairBelow(node, at, upper);
         }
 
         @Override

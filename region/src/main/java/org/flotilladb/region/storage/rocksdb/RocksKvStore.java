@@ -60,8 +60,7 @@ public final class RocksKvStore implements KvStore {
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
     private final CloseGuard users;
-    /** Whether the native database is closed. This also frees snapshots that were not closed in time. */
-    private volatile boolean freed;
+    private final SharedSnapshots snapshots;
     /** Whether a read has found a damaged block. */
     private final AtomicBoolean damaged = new AtomicBoolean();
 
@@ -140,6 +139,7 @@ public final class RocksKvStore implements KvStore {
             throw RocksErrors.of("open", where, e);
         }
         opened.get(0).close();
+        snapshots = new SharedSnapshots(db, RocksKvStore::verifying);
         for (int i = 0; i < FAMILIES.length; i++) {
             handles[i] = opened.get(i + 1);
         }
@@ -267,7 +267,12 @@ public final class RocksKvStore implements KvStore {
     public void write(KvBatch batch) {
         int slot = users.enter();
         try (WriteBatch writes = ((Batch) batch).toWriteBatch()) {
-            db.write(unsynced, writes);
+            snapshots.beginChange();
+            try {
+                db.write(unsynced, writes);
+            } finally {
+                snapshots.endChange();
+            }
         } catch (RocksDBException e) {
             throw refused("write", e);
         } finally {
@@ -322,11 +327,13 @@ public final class RocksKvStore implements KvStore {
     @Override
     public void ingest(String name) {
         int slot = users.enter();
+        snapshots.beginChange();
         try {
             for (Family family : FAMILIES) {
                 collections.ingest(db, handles[family.ordinal()], name, family);
             }
         } finally {
+            snapshots.endChange();
             users.exit(slot);
         }
     }
@@ -370,7 +377,7 @@ public final class RocksKvStore implements KvStore {
             return;
         }
         compactor.close();
-        freed = true;
+        snapshots.close();
         for (ColumnFamilyHandle handle : handles) {
             handle.close();
         }
@@ -388,38 +395,33 @@ public final class RocksKvStore implements KvStore {
 
     /** Counts as a native call until it is closed. */
     private final class RocksSnapshot implements KvSnapshot {
-        private final int slot;
-        private final Snapshot snapshot;
-        private final ReadOptions options;
+        private final int slot = users.enter();
+        private final SharedSnapshots.Shared shared = snapshots.acquire();
 
-        RocksSnapshot() {
-            this.slot = users.enter();
-            this.snapshot = db.getSnapshot();
-            this.options = verifying().setSnapshot(snapshot);
-        }
+        /** A second release would free the snapshot of other readers. */
+        private final AtomicBoolean closed = new AtomicBoolean();
 
         @Override
         public byte[] get(Family family, byte[] key) {
-            return RocksKvStore.this.get(family, key, options);
+            return RocksKvStore.this.get(family, key, shared.options);
         }
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
-            return RocksKvStore.this.first(family, key, upper, snapshot);
+            return RocksKvStore.this.first(family, key, upper, shared.snapshot);
         }
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-            return new RocksCursor(family, lower, upper, snapshot);
+            return new RocksCursor(family, lower, upper, shared.snapshot);
         }
 
         @Override
         public void close() {
-            options.close();
-            if (!freed) {
-                db.releaseSnapshot(snapshot);
+            if (!closed.getAndSet(true)) {
+                shared.release();
+                users.exit(slot);
             }
-            users.exit(slot);
         }
     }
 

@@ -31,15 +31,15 @@ import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.proto.RollbackResponse;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
-import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.store.blocks.RowSnapshot;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.LockLister;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
-import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
 import org.flotilladb.region.store.txn.KeyLatches;
@@ -141,7 +141,7 @@ public final class CommandExecutor {
             peer.waitQueue.park(command, key, Long.MAX_VALUE);
             return;
         }
-        Read read = peer.readCache().get(key, request.getReadTs(), bypass(command));
+        Read read = peer.commandReader().get(key, request.getReadTs(), bypass(command));
         if (read.locked() != null && peer.latches.holds(key)) {
             peer.waitQueue.park(command, key, Long.MAX_VALUE);
             return;
@@ -197,7 +197,7 @@ public final class CommandExecutor {
                 peer.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
-            Read read = peer.readCache().get(key, request.getReadTs(), bypass);
+            Read read = peer.commandReader().get(key, request.getReadTs(), bypass);
             if (read.locked() != null) {
                 if (peer.latches.holds(key)) {
                     peer.waitQueue.park(command, key, Long.MAX_VALUE);
@@ -222,8 +222,7 @@ public final class CommandExecutor {
 
     private void scan(PendingCommand command, ScanRequest request) {
         byte[] start = request.getStart().toByteArray();
-        byte[] end = LocalReader.earlierEnd(
-                request.getEnd().toByteArray(), peer.region().getEnd().toByteArray());
+        byte[] end = ScanPages.endInRegion(request, peer.region());
         byte[] regionStart = peer.region().getStart().toByteArray();
         if (Arrays.compareUnsigned(start, regionStart) < 0) {
             start = regionStart;
@@ -239,17 +238,17 @@ public final class CommandExecutor {
             return;
         }
         Page page;
-        try (KvSnapshot snapshot = store.data().snapshot()) {
-            page = MvccReader.scan(
-                    snapshot,
-                    start,
-                    end,
+        try (RowSnapshot rows = store.data().rows()) {
+            page = rows.scan(
+                    KeySpan.of(start, end),
                     request.getReverse(),
                     ScanPages.maxRowsInLoop(command.request),
                     ScanPages.maxBytes(request),
                     request.getReadTs(),
-                    bypass(command),
-                    request.getKeysOnly());
+                    bypass(command));
+        }
+        if (request.getKeysOnly()) {
+            page = ScanPages.withoutValues(page);
         }
         if (page.locked() != null && peer.latches.holds(page.locked().getKey().toByteArray())) {
             peer.waitQueue.park(command, page.locked().getKey().toByteArray(), Long.MAX_VALUE);
@@ -293,7 +292,7 @@ public final class CommandExecutor {
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
         keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
-        peer.proposals.propose(command, writes.list(), false, startTs, keys, response);
+        peer.proposals.propose(command, writes, false, startTs, keys, response);
     }
 
     private void commit(PendingCommand command, CommitRequest request) {

@@ -16,6 +16,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.WriteRecord;
 import org.flotilladb.region.store.replica.PeerFences;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -28,8 +29,6 @@ import org.flotilladb.region.store.txn.PendingCommand;
  * {@link LockWaitQueue}. Used by the loop alone, on a leader that serves.
  */
 final class LockCommands {
-    private static final long[] NO_BYPASS = new long[0];
-
     private final RegionPeer peer;
     private final StoreContext store;
 
@@ -64,7 +63,7 @@ final class LockCommands {
                 peer.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
-            Pair version = MvccCommands.newest(peer.readCache(), key);
+            Pair version = MvccCommands.newest(peer.commandReader(), key);
             versions.add(version);
             long holder = peer.memoryLocks.holder(key, startTs);
             // Each release wakes the whole queue, and the check reads all versions since the start of the transaction.
@@ -86,7 +85,7 @@ final class LockCommands {
                 waitForHolder(command, key, startTs, holder, nowNs, deadlineNs);
                 return;
             }
-            byte[] locked = peer.readCache().get(KvStore.Family.LOCK, MvccKeys.prefix(key));
+            byte[] locked = peer.commandReader().get(KvStore.Family.LOCK, MvccKeys.prefix(key));
             if (locked != null) {
                 LockRecord lock = LockRecord.decode(locked);
                 if (lock.startTs() != startTs) {
@@ -111,7 +110,7 @@ final class LockCommands {
             Pair newest = versions.get(i);
             long newestTs = newest == null ? 0 : MvccKeys.commitTs(newest.key());
             answer.setNewestCommitTs(Math.max(answer.getNewestCommitTs(), newestTs));
-            long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(peer.readCache(), key, newest);
+            long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(peer.commandReader(), key, newest);
             answer.setUnchangedSince(Math.max(answer.getUnchangedSince(), changedTs + 1));
             byte[] value = newest != null && (request.getReadsNewest() || newestTs <= request.getForUpdateTs())
                     ? valueOf(key, newest)
@@ -127,8 +126,8 @@ final class LockCommands {
     private byte[] valueOf(byte[] key, Pair newest) {
         byte[] record = newest.value();
         if (WriteRecord.isLock(record) || WriteRecord.isLarge(record)) {
-            return peer.readCache()
-                    .get(key, MvccKeys.commitTs(newest.key()), NO_BYPASS)
+            return peer.commandReader()
+                    .get(key, MvccKeys.commitTs(newest.key()), MvccReader.NO_BYPASS)
                     .value();
         }
         return WriteRecord.isDelete(record) ? null : WriteRecord.value(record);
@@ -169,13 +168,13 @@ final class LockCommands {
     private boolean isFree(byte[] key, long startTs) {
         return !peer.latches.blocks(key, false)
                 && peer.memoryLocks.holder(key, startTs) == 0
-                && peer.readCache().get(KvStore.Family.LOCK, MvccKeys.prefix(key)) == null
-                && !hasEnded(key, startTs, MvccCommands.newest(peer.readCache(), key));
+                && peer.commandReader().get(KvStore.Family.LOCK, MvccKeys.prefix(key)) == null
+                && !hasEnded(key, startTs, MvccCommands.newest(peer.commandReader(), key));
     }
 
     /** Whether the key has a record that the transaction has committed or was rolled back. */
     private boolean hasEnded(byte[] key, long startTs, Pair newest) {
-        MvccCommands.Outcome outcome = MvccCommands.outcome(peer.readCache(), key, startTs, newest);
+        MvccCommands.Outcome outcome = MvccCommands.outcome(peer.commandReader(), key, startTs, newest);
         return outcome.committed() || outcome.rolledBack();
     }
 

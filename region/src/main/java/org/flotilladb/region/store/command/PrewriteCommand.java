@@ -66,7 +66,7 @@ final class PrewriteCommand {
         this.startTs = request.getStartTs();
         this.nowNs = store.clock().nanoTime();
         this.lockDeadlineNs = command.arrivedNs + request.getWaitMs() * 1_000_000L;
-        this.data = peer.readCache();
+        this.data = peer.commandReader();
         this.keys = new ArrayList<>(request.getMutationsCount());
         this.remaining = new ArrayList<>(request.getMutationsCount());
     }
@@ -156,7 +156,7 @@ final class PrewriteCommand {
 
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
-        BitSet areNew = peer.readCache().prefetchNewKeys(keys);
+        BitSet areNew = peer.commandReader().findNewKeys(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
@@ -305,8 +305,11 @@ final class PrewriteCommand {
         }
         hold.commitTs = commitTs;
         MvccCommands.Writes writes = new MvccCommands.Writes();
-        for (Mutation mutation : request.getMutationsList()) {
-            MvccCommands.onePhase(data, mutation, startTs, commitTs, writes);
+        for (Write write : remaining) {
+            MvccCommands.onePhase(data, write.mutation, startTs, commitTs, writes);
+            if (write.newest == null) {
+                writes.markFirstVersion();
+            }
         }
         store.counters().onePhaseCommit();
         propose(writes, keys, PrewriteResponse.newBuilder().setOnePhaseCommitTs(commitTs));
@@ -330,7 +333,7 @@ final class PrewriteCommand {
                 !request.getMakesRoom() && request.getMutationsList().stream().anyMatch(PrewriteCommand::bringsRow);
         peer.proposals.propose(
                 command,
-                writes.list(),
+                writes,
                 bringRows,
                 startTs,
                 held,

@@ -1,7 +1,10 @@
 package org.flotilladb.region.store.command;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.List;
 import org.flotilladb.proto.KeyValue;
+import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
@@ -32,6 +35,22 @@ public final class ScanPages {
     /** 0 means that the client has no limit. An unsigned number above the maximum int is negative here. */
     private static int atMost(int requested, int max) {
         return requested <= 0 ? max : Math.min(requested, max);
+    }
+
+    /** The lower one of the ends of a scan and of a Region. An empty end means the end of the key space. */
+    static byte[] endInRegion(ScanRequest request, Region region) {
+        ByteString end = request.getEnd();
+        boolean isCut = !region.getEnd().isEmpty()
+                && (end.isEmpty()
+                        || ByteString.unsignedLexicographicalComparator().compare(end, region.getEnd()) > 0);
+        return (isCut ? region.getEnd() : end).toByteArray();
+    }
+
+    static Page withoutValues(Page page) {
+        List<Pair> keys = page.rows().stream()
+                .map(row -> new Pair(row.key(), new byte[0]))
+                .toList();
+        return new Page(keys, page.resumeKey(), page.locked());
     }
 
     public static ScanResponse response(Page page) {

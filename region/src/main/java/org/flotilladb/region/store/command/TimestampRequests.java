@@ -12,25 +12,29 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
 
 /**
  * Serves reads at a timestamp for other processes on the calling thread, so that they do not wait for an fsync of the loop.
- * {@link LocalReader} has the safety rules. A read that meets a lock or a latch, or needs an error response, is left to
+ * {@code LocalReader} has the safety rules. A read that meets a lock or a latch, or needs an error response, is left to
  * the loop. Safe for use by many threads.
  */
 public final class TimestampRequests {
     private static final int MAX_REFERENCED_BYTES = 1 << 20;
 
-    private final LocalReader reader;
+    private final PeersByKey peers;
+    private final LocalReads reader;
     private final ProgramScans programScans;
 
     /** @param programs null if scans return their rows also when they have a program */
-    public TimestampRequests(LocalReader reader, RowProgram.Loader programs) {
+    public TimestampRequests(PeersByKey peers, LocalReads reader, RowProgram.Loader programs) {
+        this.peers = peers;
         this.reader = reader;
         this.programScans = programs == null ? null : new ProgramScans(reader, programs);
     }
@@ -61,7 +65,7 @@ public final class TimestampRequests {
     /** Returns null if the loop must execute the read. */
     public RegionResponse tryAnswer(RegionRequest read) {
         byte[] key = keyOf(read).toByteArray();
-        RegionPeer peer = reader.find(key);
+        RegionPeer peer = peers.find(key);
         if (peer == null || !isAddressed(peer, read.getContext())) {
             return null;
         }
@@ -119,8 +123,7 @@ public final class TimestampRequests {
 
     private RegionResponse scan(RegionPeer peer, RegionRequest read) {
         ScanRequest request = read.getScan();
-        byte[] end = LocalReader.earlierEnd(
-                request.getEnd().toByteArray(), peer.region().getEnd().toByteArray());
+        byte[] end = ScanPages.endInRegion(request, peer.region());
         if (read.hasRowProgram() && programScans != null) {
             return programScans.tryAnswer(read, end, () -> isAddressed(peer, read.getContext()));
         }

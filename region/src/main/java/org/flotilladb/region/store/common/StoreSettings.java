@@ -14,11 +14,13 @@ import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.runtime.Scheduler;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
 
 /** The settings of a Store. Immutable; the {@code with} methods return a changed copy. */
 public final class StoreSettings {
     private static final int DEFAULT_MAX_QUEUED = 20_000;
-    private static final int DEFAULT_KNOWN_VERSIONS = 1 << 12;
+    private static final long DEFAULT_BLOCK_BYTES = 4L << 20;
 
     private final int nodeId;
     private final List<String> nodeAddresses;
@@ -34,7 +36,7 @@ public final class StoreSettings {
     private SplitSettings splits = SplitSettings.DEFAULT;
     private PlacementSettings placement = PlacementSettings.getDefaultInstance();
     private List<StoreLabel> labels = List.of();
-    private int knownVersions = DEFAULT_KNOWN_VERSIONS;
+    private BlockSettings blocks = BlockSettings.of(new BlockMemory(DEFAULT_BLOCK_BYTES));
     private StoreRole role = StoreRole.SERVER;
     private boolean foundedByAll;
     private boolean ephemeral;
@@ -68,7 +70,7 @@ public final class StoreSettings {
         copy.placement = placement;
         copy.labels = labels;
         copy.role = role;
-        copy.knownVersions = knownVersions;
+        copy.blocks = blocks;
         copy.foundedByAll = foundedByAll;
         copy.ephemeral = ephemeral;
         copy.highestVersion = highestVersion;
@@ -162,8 +164,8 @@ public final class StoreSettings {
         return with(copy -> copy.ephemeral = other);
     }
 
-    public StoreSettings withKnownVersions(int other) {
-        return with(copy -> copy.knownVersions = other);
+    public StoreSettings withBlocks(BlockSettings other) {
+        return with(copy -> copy.blocks = other);
     }
 
     /**
@@ -282,9 +284,9 @@ public final class StoreSettings {
         return role == StoreRole.WITNESS;
     }
 
-    /** The number of keys whose newest version is kept in memory; a power of two. */
-    public int knownVersions() {
-        return knownVersions;
+    /** How the newest rows are kept in memory. */
+    public BlockSettings blocks() {
+        return blocks;
     }
 
     /** Whether a new cluster is bootstrapped only when all nodes of the list have responded. */

@@ -12,10 +12,10 @@ import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.command.CommandExecutor;
 import org.flotilladb.region.store.common.CommitSettings;
@@ -29,23 +29,15 @@ import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
 import org.flotilladb.region.store.txn.PendingCommand;
-import org.flotilladb.region.store.txn.VersionCache;
 import org.flotilladb.region.store.txn.WaitForGraph;
 
 /** Gives the peers of a Store access to its resources and to its other peers. Used by the loop alone. */
 final class PeerContext implements StoreContext {
-    /**
-     * For rows in memory the cache holds only those that are being written. With more, the garbage collector may copy the
-     * rows in the order of the cache and not of their keys, which slows scans.
-     */
-    private static final int KEYS_OF_MEMORY = 1024;
-
     private final StoreResources resources;
     private final ReplicaRegistry regions;
     private final PlacementConnection cluster;
     private final RandomSource random;
     private final LogMemory logMemory;
-    private final VersionCache versions;
     private final ReadStates readStates = new ReadStates();
     private final WaitForGraph lockWaits;
     private final VersionPruner pruner;
@@ -56,8 +48,6 @@ final class PeerContext implements StoreContext {
         this.cluster = cluster;
         this.random = random;
         this.logMemory = new LogMemory(resources.settings().logs().maxMemoryBytes());
-        int keys = resources.settings().knownVersions();
-        this.versions = new VersionCache(resources.data().isInMemory() ? Math.min(keys, KEYS_OF_MEMORY) : keys);
         CommitSettings commits = resources.settings().commits();
         this.pruner = commits.skipsLog() ? new VersionPruner(resources.data(), commits.oldestReadTs()) : null;
         this.lockWaits = new WaitForGraph(
@@ -84,17 +74,12 @@ final class PeerContext implements StoreContext {
     }
 
     @Override
-    public VersionCache versions() {
-        return versions;
-    }
-
-    @Override
     public ReadStates readStates() {
         return readStates;
     }
 
     @Override
-    public KvStore data() {
+    public BlockStore data() {
         return resources.data();
     }
 

@@ -22,7 +22,6 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.cluster.PlacementConnection;
-import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreResources;
@@ -31,6 +30,7 @@ import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.consistency.StoreReplicas;
 import org.flotilladb.region.store.hibernate.ActivePeers;
 import org.flotilladb.region.store.hibernate.HibernationManager;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
@@ -76,7 +76,7 @@ public final class ReplicaRegistry implements StoreReplicas {
 
     private final StoreResources resources;
     private final PlacementConnection cluster;
-    private final LocalReader reader;
+    private final PeersByKey byKey;
     private final Consumer<RaftGroup> touch;
     private final DiskSpaceGuard disk;
     private final PeerContext context;
@@ -109,14 +109,14 @@ public final class ReplicaRegistry implements StoreReplicas {
             StoreResources resources,
             RandomSource random,
             PlacementConnection cluster,
-            LocalReader reader,
+            PeersByKey byKey,
             OutgoingSnapshots outgoing,
             IncomingSnapshots incoming,
             ReplicaHealth health,
             Consumer<RaftGroup> touch) {
         this.resources = resources;
         this.cluster = cluster;
-        this.reader = reader;
+        this.byKey = byKey;
         this.touch = touch;
         this.outgoing = outgoing;
         this.incoming = incoming;
@@ -133,7 +133,7 @@ public final class ReplicaRegistry implements StoreReplicas {
                 this,
                 new SnapshotInstaller(resources.logs(), resources.data(), resources.failPoints()),
                 incoming,
-                reader,
+                byKey,
                 cluster);
     }
 
@@ -322,7 +322,7 @@ public final class ReplicaRegistry implements StoreReplicas {
         peers.put(region.getId(), peer);
         peer.start(afterSplit);
         if (peer.isInitialized()) {
-            reader.add(peer);
+            byKey.add(peer);
             merges.changed(peer);
         }
         touch.accept(peer.group());
@@ -440,7 +440,7 @@ public final class ReplicaRegistry implements StoreReplicas {
 
     @Override
     public void hide(RegionPeer peer) {
-        reader.remove(peer);
+        byKey.remove(peer);
         outgoing.drop(peer.region().getId());
     }
 
@@ -454,7 +454,7 @@ public final class ReplicaRegistry implements StoreReplicas {
 
     /** Ends all use of a peer after its tombstone is visible. Its log is deleted at the end of the round. */
     void removed(RegionPeer peer) {
-        reader.remove(peer);
+        byKey.remove(peer);
         incoming.cancel(peer.region().getId());
         merges.changed(peer);
         health.checks().replaced(peer.region().getId());
@@ -463,7 +463,7 @@ public final class ReplicaRegistry implements StoreReplicas {
 
     /** Updates the local readers after a merge has extended a Region at its start or end. */
     void moved(RegionPeer peer, Region before) {
-        reader.moved(before.getStart().toByteArray(), peer);
+        byKey.moved(before.getStart().toByteArray(), peer);
     }
 
     /** Whether a removed peer waits for the end of the round. */

@@ -11,10 +11,10 @@ import org.flotilladb.raft.Message;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.cluster.PlacementConnection;
-import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
 
 /**
@@ -26,7 +26,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
     private final ReplicaRegistry regions;
     private final SnapshotInstaller installer;
     private final IncomingSnapshots incoming;
-    private final LocalReader reader;
+    private final PeersByKey byKey;
     private final PlacementConnection cluster;
     /**
      * The snapshots that the Raft groups were offered in this round, by peer; null once a group has accepted its own.
@@ -39,12 +39,12 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             ReplicaRegistry regions,
             SnapshotInstaller installer,
             IncomingSnapshots incoming,
-            LocalReader reader,
+            PeersByKey byKey,
             PlacementConnection cluster) {
         this.regions = regions;
         this.installer = installer;
         this.incoming = incoming;
-        this.reader = reader;
+        this.byKey = byKey;
         this.cluster = cluster;
     }
 
@@ -180,10 +180,10 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             RegionPeer peer = install.peer();
             install.merged().forEach(regions::removed);
             install.quarantined().forEach(regions.health().corrupt()::deleteLog);
-            reader.remove(peer);
+            byKey.remove(peer);
             peer.installed(region);
             regions.health().checks().replaced(region.getId());
-            reader.add(peer);
+            byKey.add(peer);
             regions.context().counters().installed();
         }
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.Family;
@@ -39,6 +40,17 @@ public final class MvccCommands {
     /** The writes of a transaction to a Region, which are proposed in one log entry. Not thread-safe. */
     public static final class Writes {
         private final List<KeyWrite> list = new ArrayList<>();
+        private final BitSet firstVersions = new BitSet();
+
+        /** Notes that the last write is the first version of its key. */
+        public void markFirstVersion() {
+            firstVersions.set(list.size() - 1);
+        }
+
+        /** The positions of the writes that are known to hide no older version. */
+        public BitSet firstVersions() {
+            return firstVersions;
+        }
 
         void put(Family family, byte[] key, byte[] value) {
             list.add(KeyWrite.newBuilder()

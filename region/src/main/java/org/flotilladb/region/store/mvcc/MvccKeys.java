@@ -110,7 +110,7 @@ public final class MvccKeys {
     }
 
     /** Like {@link #userKey(byte[])}, for a caller that knows the {@link #prefixLength}. */
-    static byte[] userKey(byte[] stored, int prefixLength) {
+    public static byte[] userKey(byte[] stored, int prefixLength) {
         int end = prefixLength - END_BYTES;
         int escaped = 0;
         for (int i = 0; i < end; i++) {
@@ -132,6 +132,14 @@ public final class MvccKeys {
 
     /** The length of the escaped user key, with its end marker, at the start of a stored key. */
     public static int prefixLength(byte[] stored) {
+        int length = prefixLengthIfAny(stored);
+        if (length < 0) {
+            throw new IllegalArgumentException("a stored key of " + stored.length + " bytes has no end marker");
+        }
+        return length;
+    }
+
+    private static int prefixLengthIfAny(byte[] stored) {
         for (int i = 0; i + 1 < stored.length; i++) {
             if (stored[i] == 0) {
                 if (stored[i + 1] == 0) {
@@ -140,7 +148,19 @@ public final class MvccKeys {
                 i++;
             }
         }
-        throw new IllegalArgumentException("a stored key of " + stored.length + " bytes has no end marker");
+        return -1;
+    }
+
+    /** Whether a key of the family LOCK is that of an exclusive lock. */
+    public static boolean isExclusiveLock(byte[] stored) {
+        return prefixLength(stored) == stored.length;
+    }
+
+    /** A span with the user keys of all stored keys from the first to the last one. A key without an end marker is no bound. */
+    public static KeySpan userKeys(byte[] first, byte[] last) {
+        return new KeySpan(
+                prefixLengthIfAny(first) < 0 ? KeySpan.ALL.start() : userKey(first),
+                prefixLengthIfAny(last) < 0 ? null : KeySpan.of(userKey(last)).end());
     }
 
     /**
@@ -151,7 +171,7 @@ public final class MvccKeys {
     }
 
     /** Like {@link #sameKey}, for two keys of the family WRITE. Adjacent keys usually differ in their last byte. */
-    static boolean isVersionOf(byte[] version, int prefixLength, byte[] other) {
+    public static boolean isVersionOf(byte[] version, int prefixLength, byte[] other) {
         int last = Math.max(0, prefixLength - END_BYTES - 1);
         return other.length == version.length && other[last] == version[last] && sameKey(version, prefixLength, other);
     }

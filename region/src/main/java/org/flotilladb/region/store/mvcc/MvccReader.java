@@ -14,7 +14,22 @@ import org.flotilladb.region.runtime.StorageException;
 
 /** Reads one state of the store at a timestamp. Thread-safe if the state is. */
 public final class MvccReader {
-    private static final long[] NO_BYPASS = new long[0];
+    public static final long[] NO_BYPASS = new long[0];
+
+    /** The maximum number of keys that are examined for one page, including keys without a visible row. */
+    public static final int MAX_KEYS = 16_384;
+
+    /**
+     * Where a page ends. Each limit is at least 1.
+     *
+     * @param bytes the page ends when it exceeds this size
+     * @param deletedKeys the page ends after so many keys in turn have no visible row
+     */
+    public record PageLimits(int rows, int bytes, int deletedKeys) {
+        public PageLimits(int rows, int bytes) {
+            this(rows, bytes, MAX_KEYS);
+        }
+    }
 
     private MvccReader() {}
 
@@ -63,7 +78,8 @@ public final class MvccReader {
                 && Arrays.binarySearch(bypass, lock.startTs()) < 0;
     }
 
-    private static byte[] valueOf(KvReader reader, byte[] key, byte[] record) {
+    /** The value of a version that has one. */
+    public static byte[] valueOf(KvReader reader, byte[] key, byte[] record) {
         if (!WriteRecord.isLarge(record)) {
             return WriteRecord.value(record);
         }
@@ -77,28 +93,17 @@ public final class MvccReader {
     }
 
     /**
-     * One page of {@code [start, end)} at a timestamp. If {@code end} is null or empty, there is no upper bound. A page
-     * can be empty and still have a resume key, if many rows were deleted.
+     * One page of a span at a timestamp. A page can be empty and still have a resume key, if many rows were deleted.
      *
      * @param reader a state of the store that does not change during the call
-     * @param limit the maximum number of rows, at least 1
-     * @param maxBytes the page ends when it exceeds this size; at least 1
      */
     public static Page scan(
-            KvReader reader,
-            byte[] start,
-            byte[] end,
-            boolean reverse,
-            int limit,
-            int maxBytes,
-            long readTs,
-            long[] bypass,
-            boolean keysOnly) {
-        byte[] lower = MvccKeys.lowerBound(start);
-        byte[] upper = MvccKeys.upperBound(end);
+            KvReader reader, KeySpan span, boolean reverse, PageLimits limits, long readTs, long[] bypass) {
+        byte[] lower = MvccKeys.lowerBound(span.start());
+        byte[] upper = MvccKeys.upperBound(span.end());
         Page page;
         try (KvCursor writes = reader.cursor(Family.WRITE, lower, upper)) {
-            page = new Scan(reader, writes, lower, readTs, reverse, keysOnly).run(limit, maxBytes);
+            page = new Scan(reader, writes, lower, readTs, reverse).run(limits);
         }
         // Searches only the range of the page for locks. Each released lock leaves a tombstone, which is as expensive
         // to skip as a row, and the whole range has many more of them than the page has rows.
@@ -117,8 +122,7 @@ public final class MvccReader {
     private static boolean firstBlocking(KvCursor locks, byte[] from, boolean reverse, long readTs, long[] bypass) {
         boolean found = reverse ? locks.seekBefore(null) : locks.seek(from);
         while (found) {
-            byte[] key = locks.key();
-            if (MvccKeys.prefixLength(key) == key.length && blocks(LockRecord.decode(locks.value()), readTs, bypass)) {
+            if (MvccKeys.isExclusiveLock(locks.key()) && blocks(LockRecord.decode(locks.value()), readTs, bypass)) {
                 return true;
             }
             found = reverse ? locks.previous() : locks.next();
@@ -145,51 +149,47 @@ public final class MvccReader {
 
     /** Collects the rows of one page, without regard to locks. */
     private static final class Scan {
-        /** The maximum number of keys that are examined for one page, including keys without a visible row. */
-        private static final int MAX_KEYS = 16_384;
-
         private static final int MAX_FIRST_CAPACITY = 256;
 
         /** After so many versions of one key, a seek is cheaper than further steps. */
         private static final int STEPS_BEFORE_SEEK = 4;
-
-        private static final byte[] NO_VALUE = new byte[0];
 
         private final KvReader reader;
         private final KvCursor writes;
         private final byte[] lower;
         private final long readTs;
         private final boolean reverse;
-        private final boolean keysOnly;
         /** Whether {@code writes} is positioned on a version. */
         private boolean more;
 
-        Scan(KvReader reader, KvCursor writes, byte[] lower, long readTs, boolean reverse, boolean keysOnly) {
+        Scan(KvReader reader, KvCursor writes, byte[] lower, long readTs, boolean reverse) {
             this.reader = reader;
             this.writes = writes;
             this.lower = lower;
             this.readTs = readTs;
             this.reverse = reverse;
-            this.keysOnly = keysOnly;
         }
 
-        Page run(int limit, int maxBytes) {
-            List<Pair> rows = new ArrayList<>(Math.min(limit, MAX_FIRST_CAPACITY));
+        Page run(PageLimits limits) {
+            List<Pair> rows = new ArrayList<>(Math.min(limits.rows, MAX_FIRST_CAPACITY));
             more = reverse ? writes.seekBefore(null) : writes.seek(lower);
             long bytes = 0;
             int keys = 0;
+            int deletedKeys = 0;
             while (more) {
                 byte[] at = writes.key();
                 int prefixLength = at.length - MvccKeys.SUFFIX_BYTES;
                 byte[] record = reverse ? visibleBackward(at, prefixLength) : visibleForward(at, prefixLength);
                 if (record != null) {
                     byte[] key = MvccKeys.userKey(at, prefixLength);
-                    byte[] value = keysOnly ? NO_VALUE : valueOf(reader, key, record);
+                    byte[] value = valueOf(reader, key, record);
                     rows.add(new Pair(key, value));
                     bytes += key.length + value.length;
                 }
                 keys++;
-                if (more && (rows.size() >= limit || bytes >= maxBytes || keys >= MAX_KEYS)) {
+                deletedKeys = record == null ? deletedKeys + 1 : 0;
+                boolean isFull = rows.size() >= limits.rows || bytes >= limits.bytes;
+                if (more && (isFull || keys >= MAX_KEYS || deletedKeys >= limits.deletedKeys)) {
                     return new Page(rows, MvccKeys.userKey(reverse ? at : writes.key()), null);
                 }
             }

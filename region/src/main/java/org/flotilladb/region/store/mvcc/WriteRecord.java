@@ -71,7 +71,7 @@ public final class WriteRecord {
      * @param commitTs the commit timestamp of this version
      * @return a timestamp; no version between it and this one has changed the key. 0 if no version has ever changed it
      */
-    static long changedTs(byte[] lock, long commitTs) {
+    public static long changedTs(byte[] lock, long commitTs) {
         return hasChangedTs(lock) ? MvccKeys.getLong(lock, HEADER_BYTES) : Math.max(0, commitTs - 1);
     }
 
@@ -94,6 +94,11 @@ public final class WriteRecord {
         return record[0] == DELETE;
     }
 
+    /** Like {@link #isDelete(byte[])}, for a record inside an array. */
+    public static boolean isDelete(byte[] bytes, int from) {
+        return bytes[from] == DELETE;
+    }
+
     /** Like {@link #isDelete(byte[])}, without a copy. */
     public static boolean isDelete(ByteString record) {
         return !record.isEmpty() && record.byteAt(0) == DELETE;
@@ -112,6 +117,11 @@ public final class WriteRecord {
     /** Whether the value is in the family DEFAULT. */
     public static boolean isLarge(byte[] record) {
         return record[0] == LARGE_PUT;
+    }
+
+    /** The value of a record inside an array, or null if it is in the family DEFAULT. */
+    public static byte[] inlineValue(byte[] bytes, int from, int to) {
+        return bytes[from] == LARGE_PUT ? null : Arrays.copyOfRange(bytes, from + HEADER_BYTES, to);
     }
 
     /** The inline value. */

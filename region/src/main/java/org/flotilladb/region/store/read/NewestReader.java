@@ -4,19 +4,16 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StaleReads;
-import org.flotilladb.region.runtime.StorageException;
-import org.flotilladb.region.store.command.LocalReader;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadState;
-import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,15 +25,13 @@ public final class NewestReader {
     /** For so many ticks after a statement has found no lease, reads at a timestamp request leases. */
     private static final int TICKS_AFTER_MISS = 5;
 
-    final ReadStates states;
-    final KvStore data;
-    final LeaseClock leases;
+    final LocalReader reader;
     final StoreCounters counters;
     final FailPoints failPoints;
     /** Null for a node without a network address. */
     final @Nullable String address;
 
-    private final LocalReader peers;
+    private final PeersByKey peers;
     private final Scheduler scheduler;
     private final Consumer<RegionPeer> wantsLease;
     private final Consumer<byte[]> sample;
@@ -52,14 +47,12 @@ public final class NewestReader {
      */
     public NewestReader(
             StoreResources resources,
-            ReadStates states,
-            LocalReader peers,
+            LocalReader reader,
+            PeersByKey peers,
             Scheduler scheduler,
             Consumer<RegionPeer> wantsLease,
             Consumer<byte[]> sample) {
-        this.states = states;
-        this.data = resources.data();
-        this.leases = resources.leases();
+        this.reader = reader;
         this.counters = resources.counters();
         this.failPoints = resources.failPoints();
         String own = resources.settings().ownAddress();
@@ -99,14 +92,12 @@ public final class NewestReader {
     /**
      * Records a read of this process at a timestamp. A statement stops at the first Region without a lease. Its other
      * Regions become known when it runs again at a timestamp, and then all request their leases together.
-     *
-     * @param key the key or the start of the scan; with {@code reverse} the end of the scan
      */
-    public void readAtTimestamp(byte[] key, boolean reverse) {
+    public void readAtTimestamp(byte[] start, byte @Nullable [] end, boolean reverse) {
         if (ticks < missedUntilTick) {
-            RegionPeer peer = reverse ? peers.findBefore(key) : peers.find(key);
-            if (peer != null) {
-                requestLease(peer);
+            ReadState state = reader.states.view().first(KeySpan.of(start, end), reverse);
+            if (state != null) {
+                requestLease(state.peer());
             }
         }
     }
@@ -154,9 +145,5 @@ public final class NewestReader {
     boolean areInOneRegion(byte[] key, List<ByteString> others) {
         RegionPeer peer = others.size() > 1 ? peers.find(key) : null;
         return peer == null || others.stream().allMatch(other -> peer.contains(other.toByteArray()));
-    }
-
-    void unreadable(ReadState state, StorageException why) {
-        peers.report(state.peer(), state.region().getEpoch().getRangeVersion(), why);
     }
 }

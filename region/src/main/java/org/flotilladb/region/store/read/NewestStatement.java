@@ -8,13 +8,13 @@ import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.runtime.StaleReads;
-import org.flotilladb.region.store.read.ReadMoment.Refusal;
+import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.read.NewestMoment.Refusal;
 import org.flotilladb.region.store.replica.ReadState;
-import org.flotilladb.region.store.replica.ReadState.Span;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads for one statement at one {@link ReadMoment}. If that refuses a read, the statement waits for the cause to end, and
+ * Reads for one statement at one {@link NewestMoment}. If that refuses a read, the statement waits for the cause to end, and
  * moves to a new moment at which its earlier reads have the same results. The caller's thread does all reads. The
  * methods are synchronized because another thread may close the object during a read, when a connection or the process
  * ends.
@@ -29,7 +29,7 @@ final class NewestStatement implements NewestRows {
     private final @Nullable StaleReads session;
     private final ReadLog log = new ReadLog();
     private final List<ReadState> awaited = new ArrayList<>();
-    private ReadMoment moment;
+    private NewestMoment moment;
     /** Whether the last wait has succeeded; null unless the next read starts a new moment. */
     private @Nullable CompletableFuture<Boolean> wait;
 
@@ -42,7 +42,7 @@ final class NewestStatement implements NewestRows {
         this.store = store;
         this.steady = steady;
         this.session = session;
-        moment = new ReadMoment(store, awaited, steady, steady, session);
+        moment = new NewestMoment(store, awaited, steady, session);
         if (moment.enter(key) == null && mayBeStale(moment.refusal())) {
             move(true);
         }
@@ -77,7 +77,7 @@ final class NewestStatement implements NewestRows {
         if (!serves()) {
             return Page.NOT_SERVED;
         }
-        Span span = Span.of(start, end);
+        KeySpan span = KeySpan.of(start, end);
         Page page = moment.scan(span, reverse, limit, maxBytes);
         if (page == Page.NOT_SERVED && movesAtOnce()) {
             page = moment.scan(span, reverse, limit, maxBytes);
@@ -115,7 +115,7 @@ final class NewestStatement implements NewestRows {
     private void move(boolean isStale) {
         Refusal before = moment.refusal();
         moment.close();
-        moment = new ReadMoment(store, awaited, steady, true, session);
+        moment = new NewestMoment(store, awaited, steady, session);
         hasTriedStale |= isStale;
         if (isStale && before != null) {
             if (!allowStale(before.state()) || !log.isSameAt(moment)) {

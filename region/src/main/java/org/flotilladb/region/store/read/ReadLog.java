@@ -6,7 +6,7 @@ import java.util.List;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
-import org.flotilladb.region.store.replica.ReadState.Span;
+import org.flotilladb.region.store.mvcc.KeySpan;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,23 +19,23 @@ final class ReadLog {
 
     private interface Result {
         /** False also if the moment refuses the read. */
-        boolean isSameAt(ReadMoment moment);
+        boolean isSameAt(NewestMoment moment);
     }
 
     private record Value(byte[] key, boolean peeks, byte @Nullable [] value) implements Result {
         @Override
-        public boolean isSameAt(ReadMoment moment) {
+        public boolean isSameAt(NewestMoment moment) {
             Read now = moment.get(key, peeks);
             return now != Read.NOT_SERVED && Arrays.equals(now.value(), value);
         }
     }
 
     /** All rows of a span, in the order of the scan. */
-    private record Rows(Span span, boolean reverse, List<Pair> rows) implements Result {
+    private record Rows(KeySpan span, boolean reverse, List<Pair> rows) implements Result {
         @Override
-        public boolean isSameAt(ReadMoment moment) {
+        public boolean isSameAt(NewestMoment moment) {
             int found = 0;
-            for (Span rest = span; ; ) {
+            for (KeySpan rest = span; ; ) {
                 Page page = moment.scan(rest, false, rows.size() - found + 1, MAX_BYTES);
                 for (Pair row : page.rows()) {
                     if (found == rows.size() || !isSame(row, rows.get(reverse ? rows.size() - 1 - found : found))) {
@@ -46,7 +46,7 @@ final class ReadLog {
                 if (page.resumeKey() == null) {
                     return page != Page.NOT_SERVED && found == rows.size();
                 }
-                rest = new Span(page.resumeKey(), span.end());
+                rest = new KeySpan(page.resumeKey(), span.end());
             }
         }
 
@@ -65,16 +65,16 @@ final class ReadLog {
         }
     }
 
-    void add(Span requested, boolean reverse, Page page) {
+    void add(KeySpan requested, boolean reverse, Page page) {
         long pageBytes = 0;
         for (int i = 0; !isFull() && i < page.rows().size(); i++) {
             pageBytes += page.rows().get(i).key().length + page.rows().get(i).value().length;
         }
         if (fits(Math.max(1, page.rows().size()), pageBytes)) {
             byte[] resume = page.resumeKey();
-            Span covered = resume == null
+            KeySpan covered = resume == null
                     ? requested
-                    : reverse ? new Span(resume, requested.end()) : new Span(requested.start(), resume);
+                    : reverse ? new KeySpan(resume, requested.end()) : new KeySpan(requested.start(), resume);
             results.add(new Rows(covered, reverse, page.rows()));
         }
     }
@@ -90,7 +90,7 @@ final class ReadLog {
     }
 
     /** Repeats all reads. Returns false if one has another result, or if the moment refuses it. */
-    boolean isSameAt(ReadMoment moment) {
+    boolean isSameAt(NewestMoment moment) {
         return !isFull() && results.stream().allMatch(result -> result.isSameAt(moment));
     }
 }

@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.proto.ChangePeersResponse;
 import org.flotilladb.proto.KeyWrite;
@@ -26,7 +27,7 @@ import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.PendingProposals.Proposal;
-import org.flotilladb.region.store.txn.RegionReadCache;
+import org.flotilladb.region.store.txn.CommandReader;
 
 /**
  * Applies the committed entries of a Region's log to the data and to the Region's record. All peers of the Region apply
@@ -143,10 +144,9 @@ final class EntryApplier implements StateMachine {
         if (entry.data().length == 0) {
             return;
         }
-        peer.reads.applying();
         RegionEntry command = proposal == null ? parse(entry, entry.data()) : proposal.entry();
         if (!changesOnlyRows(command)) {
-            peer.servingState.endCache();
+            peer.servingState.endReader();
         }
         RegionResponse response = apply(command, entry, proposal == null ? null : proposal.response(), batch);
         if (command.hasSplit()) {
@@ -185,7 +185,7 @@ final class EntryApplier implements StateMachine {
         } else if (command.hasRemoveRange()) {
             removeRange(command.getRemoveRange(), batch);
         } else if (!peer.witness.isHere()) {
-            write(command.getWritesList(), batch);
+            write(command.getWritesList(), new BitSet(0), batch);
             peer.load().removed(command.getRemovedBytes(), command.getRemovedKeys());
             if (command.getRemovedBytes() > 0) {
                 store.data()
@@ -201,7 +201,7 @@ final class EntryApplier implements StateMachine {
         return response;
     }
 
-    /** Whether an entry changes no rows but those that it lists, and not the range. The cache of newest versions stays correct. */
+    /** Whether an entry changes no rows but those that it lists, and not the range. The {@link CommandReader} stays correct. */
     static boolean changesOnlyRows(RegionEntry entry) {
         return entry.getWritesCount() > 0
                 || entry.getCompactIndex() > 0
@@ -211,20 +211,19 @@ final class EntryApplier implements StateMachine {
     }
 
     /** Writes rows that need no log entry, and makes them visible. Their latches are held. */
-    void writeWithoutLog(List<KeyWrite> writes) {
+    void writeWithoutLog(MvccCommands.Writes writes) {
         KvBatch batch = store.data().batch();
-        peer.reads.applying();
-        write(writes, batch);
+        write(writes.list(), writes.firstVersions(), batch);
         store.data().write(batch);
         peer.servingState.applied();
-        peer.reads.rowsVisible();
     }
 
-    private void write(List<KeyWrite> writes, KvBatch batch) {
+    private void write(List<KeyWrite> writes, BitSet firstVersions, KvBatch batch) {
         peer.load().wrote(writes);
-        RegionReadCache cache = peer.readCache();
+        CommandReader reader = peer.commandReader();
         VersionPruner pruner = store.pruner();
-        for (KeyWrite write : writes) {
+        for (int i = 0; i < writes.size(); i++) {
+            KeyWrite write = writes.get(i);
             if (store.failPoints().hit("write-lost-at-apply")) {
                 continue;
             }
@@ -232,11 +231,11 @@ final class EntryApplier implements StateMachine {
             Family family = MvccCommands.family(write.getFamily());
             byte[] key = write.getKey().toByteArray();
             byte[] value = write.getDelete() ? null : write.getValue().toByteArray();
-            if (pruner != null && family == Family.WRITE && value != null && (cache == null || !cache.isNew(key))) {
+            if (pruner != null && family == Family.WRITE && value != null && !firstVersions.get(i)) {
                 pruner.add(key, value, pruned);
             }
-            if (cache != null) {
-                cache.apply(family, key, value);
+            if (reader != null) {
+                reader.apply(family, key, value != null);
             }
             if (value == null) {
                 batch.delete(family, key);

@@ -12,6 +12,7 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.txn.LatchedKey;
 import org.flotilladb.region.store.txn.PendingCommand;
 
@@ -62,13 +63,14 @@ public final class PendingProposals {
      */
     public void propose(
             PendingCommand command,
-            List<KeyWrite> writes,
+            MvccCommands.Writes writes,
             boolean bringRows,
             long startTs,
             List<LatchedKey> keys,
             RegionResponse response) {
-        if (!skipsLog(writes)) {
-            propose(command, RegionEntry.newBuilder().addAllWrites(writes), null, bringRows, startTs, keys, response);
+        if (!skipsLog(writes.list())) {
+            RegionEntry.Builder entry = RegionEntry.newBuilder().addAllWrites(writes.list());
+            propose(command, entry, null, bringRows, startTs, keys, response);
             return;
         }
         peer.applier.writeWithoutLog(writes);

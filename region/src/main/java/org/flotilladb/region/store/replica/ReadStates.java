@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.Arrays;
+import org.flotilladb.region.store.mvcc.KeySpan;
 
 /**
  * Publishes the {@link ReadState} of all replicas of a Store as one immutable value. A statement finds its Regions while
@@ -9,18 +10,20 @@ import java.util.Arrays;
  * <p>The loop changes the states. Any thread reads them.
  */
 public final class ReadStates {
-    private volatile View view = new View(null);
-    /** Rises with each change of rows. Odd while entries are being applied. */
-    private volatile long changes;
-
-    private int applyingPeers;
+    private volatile View view = View.EMPTY;
 
     /** The states at one moment. Each change creates a new object. */
     public static final class View {
+        public static final View EMPTY = new View(null);
+
         private final Node root;
 
         private View(Node root) {
             this.root = root;
+        }
+
+        public boolean isEmpty() {
+            return root == null;
         }
 
         /** The state of the Region that contains a key, or null. */
@@ -29,8 +32,11 @@ public final class ReadStates {
             return found != null && found.keys().endsAfter(key) ? found : null;
         }
 
-        /** The state of the Region that contains the last keys of a span, or null. */
-        public ReadState atEnd(ReadState.Span span) {
+        /** The state of the Region in which a scan of a span begins, or null. */
+        public ReadState first(KeySpan span, boolean reverse) {
+            if (!reverse) {
+                return at(span.start());
+            }
             ReadState found = lastStart(span.end(), false);
             return found != null && !found.keys().endsBefore(span) ? found : null;
         }
@@ -66,16 +72,6 @@ public final class ReadStates {
         return view;
     }
 
-    /** A value for {@link #areUnchangedSince}. */
-    public long changes() {
-        return changes;
-    }
-
-    /** Whether no entry, Raft snapshot or removal of a peer has changed rows since a call of {@link #changes}, or during it. */
-    public boolean areUnchangedSince(long earlier) {
-        return (earlier & 1) == 0 && changes == earlier;
-    }
-
     /** Replaces the state of a replica. Null stands for a replica whose rows must not be read. */
     void replace(ReadState before, ReadState now) {
         Node root = view.root;
@@ -83,28 +79,6 @@ public final class ReadStates {
             root = remove(root, before);
         }
         view = new View(now == null ? root : put(root, now));
-    }
-
-    void beginApplying() {
-        if (applyingPeers++ == 0) {
-            raise(1);
-        }
-    }
-
-    void endApplying() {
-        if (--applyingPeers == 0) {
-            raise(1);
-        }
-    }
-
-    /** Called before rows are replaced or deleted without an entry, and after their state was withdrawn. */
-    void rowsEnd() {
-        raise(2);
-    }
-
-    private void raise(int steps) {
-        long before = changes;
-        changes = before + steps;
     }
 
     private static Node put(Node node, ReadState state) {

@@ -10,7 +10,6 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.GroupMembership;
-import org.flotilladb.region.group.LeaseClock.Lease;
 import org.flotilladb.region.group.LogLimit;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -19,11 +18,11 @@ import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
+import org.flotilladb.region.store.txn.CommandReader;
 import org.flotilladb.region.store.txn.KeyLatches;
 import org.flotilladb.region.store.txn.LockWaitQueue;
 import org.flotilladb.region.store.txn.MemoryLocks;
 import org.flotilladb.region.store.txn.RegionLeader;
-import org.flotilladb.region.store.txn.RegionReadCache;
 
 /**
  * One replica of one Region: its Raft group, the Region's record, and the parts that serve requests.
@@ -112,7 +111,6 @@ public final class RegionPeer implements RegionLeader {
         admission.rejectAll(RegionErrors.notReady(reason));
         reads.stop();
         waitQueue.drain().forEach(command -> command.answer.accept(RegionErrors.notReady(reason)));
-        servingState.withdraw();
     }
 
     // ---- the replica -----------------------------------------------------------------------------------------------
@@ -203,7 +201,6 @@ public final class RegionPeer implements RegionLeader {
     /** Ends all reads before a Raft snapshot replaces the rows. */
     public void beforeRowsReplaced() {
         reads.stop();
-        servingState.dropCache();
     }
 
     /** Continues with the data of a Raft snapshot. */
@@ -262,7 +259,6 @@ public final class RegionPeer implements RegionLeader {
         configChanges.reset();
         mergeState.reset();
         fences.reset();
-        servingState.withdraw();
         latches.clear();
         memoryLocks.clear();
         proposals.abandon("leadership of Region " + region.getId() + " was lost");
@@ -290,33 +286,20 @@ public final class RegionPeer implements RegionLeader {
 
     /** Publishes the lease and the range to local readers. */
     void publish() {
-        servingState.publish();
+        reads.publish();
     }
 
-    /** The term, range and lease under which local reads are served. Any thread. */
-    public ServingState.Published publishedState() {
-        return servingState.published();
-    }
-
-    /** The cache of newest versions. The loop may use it while this peer serves. Readers on any thread may get null. */
-    public RegionReadCache readCache() {
-        return servingState.cache();
+    /** What commands read the rows with. Not null while this peer serves. */
+    public CommandReader commandReader() {
+        return servingState.reader();
     }
 
     /** Reads the clock, and returns whether this peer is certain to be the leader. */
     @Override
     public boolean leaseHolds() {
-        return holds(publishedState()) || store.failPoints().hit("lease-kept");
-    }
-
-    /** Whether a published lease is still valid. Any thread. */
-    public boolean holds(ServingState.Published published) {
-        return holds(published.lease());
-    }
-
-    /** Whether a lease is still valid. Any thread. */
-    public boolean holds(Lease lease) {
-        return servingState.holds(lease);
+        ReadState state = reads.state();
+        return (state != null && state.leads() && store.leases().holds(state.lease()))
+                || store.failPoints().hit("lease-kept");
     }
 
     /** Records that the Region is read at a timestamp. Any thread. */

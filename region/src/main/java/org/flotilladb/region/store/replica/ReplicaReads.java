@@ -7,12 +7,12 @@ import java.util.function.Predicate;
 import org.flotilladb.proto.Region;
 import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.LeaseClock.Lease;
+import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.ReadState.Heard;
-import org.flotilladb.region.store.replica.ReadState.Span;
 
 /**
- * Publishes the state that reads of the newest versions depend on. The replica serves them as the leader, or under a
- * replica lease. Requests replica leases while reads arrive.
+ * Publishes the state that all reads outside the loop depend on. The replica serves the newest versions as the leader, or
+ * under a replica lease. Requests replica leases while reads arrive.
  *
  * <p>The loop publishes the state before it sends any message that reveals more. Readers on other threads find it in
  * {@link ReadStates}.
@@ -28,27 +28,15 @@ public final class ReplicaReads {
 
     private static final List<UnappliedEntry> UNLISTED = List.of(UnappliedEntry.UNKNOWN);
 
-    /**
-     * Identifies the rows of the replica. While this is unchanged, only log entries change the rows.
-     *
-     * @param installs the number of Raft snapshots that have replaced the rows
-     */
-    public record Rows(long rangeVersion, long installs) {}
-
     /** A read that waits until an entry is applied. */
     private record Waiter(long index, long sinceNs, CompletableFuture<Boolean> isVisible) {}
 
     private final RegionPeer peer;
     private final StoreContext store;
     /** Null while the rows must not be read. */
-    private ReadState state;
-    /** Null while the rows must not be read. */
-    private volatile Rows rows;
+    private volatile ReadState state;
     /** The last entry whose effect is visible to new storage snapshots. */
     private volatile long visibleIndex;
-
-    private boolean isApplying;
-    private long installs;
 
     /** Guarded by itself. */
     private final List<Waiter> waiting = new ArrayList<>();
@@ -90,15 +78,14 @@ public final class ReplicaReads {
             return;
         }
         Region region = peer.region();
-        long rangeVersion = region.getEpoch().getRangeVersion();
-        if (rows == null || rows.rangeVersion != rangeVersion) {
-            rows = new Rows(rangeVersion, installs);
-        }
         RawNode node = peer.group().node();
         boolean leads = peer.serving();
         Lease lease = leads
                 ? peer.configChanges.usableLease(peer.group().lease())
                 : peer.group().replicaLease();
+        if (leads && peer.group().isResting() && store.failPoints().hit("resting-lease-kept")) {
+            lease = Lease.FOREVER;
+        }
         long awaited = lease == Lease.NONE ? 0 : awaitedIndex(leads);
         Heard heard = heard();
         ReadState before = state;
@@ -112,9 +99,9 @@ public final class ReplicaReads {
                 && before.heard() == heard) {
             return;
         }
-        Span keys = sameRecord
+        KeySpan keys = sameRecord
                 ? before.keys()
-                : Span.of(region.getStart().toByteArray(), region.getEnd().toByteArray());
+                : KeySpan.of(region.getStart().toByteArray(), region.getEnd().toByteArray());
         state = new ReadState(
                 peer, region, keys, node.term(), leads, lease, visible, awaited, unapplied(visible, awaited), heard);
         store.readStates().replace(before, state);
@@ -164,47 +151,21 @@ public final class ReplicaReads {
     }
 
     private void withdraw() {
-        rows = null;
         if (state != null) {
             store.readStates().replace(state, null);
             state = null;
         }
     }
 
-    /** Whether this replica serves the newest versions as a follower. */
-    boolean isFollowing() {
-        return state != null && !state.leads() && state.lease() != Lease.NONE;
-    }
-
     /** Withdraws the published state before rows are replaced or deleted. Waiting reads fail. */
     void stop() {
-        installs++;
         withdraw();
-        // A statement that has no storage snapshot yet must not take one of the other rows.
-        store.readStates().rowsEnd();
         endWaits(waiter -> true, false);
-    }
-
-    /** Must be called before an entry is applied that may change rows. */
-    void applying() {
-        if (!isApplying) {
-            isApplying = true;
-            store.readStates().beginApplying();
-        }
-    }
-
-    /** Must be called when the changes since {@link #applying} are visible. */
-    void rowsVisible() {
-        if (isApplying) {
-            isApplying = false;
-            store.readStates().endApplying();
-        }
     }
 
     /** Must be called when all applied effects are visible. Publishes them, then resumes the reads that wait for them. */
     void visible(long appliedIndex) {
         publish(appliedIndex);
-        rowsVisible();
         visibleIndex = appliedIndex;
         if (anyWaiting) {
             endWaits(waiter -> waiter.index <= appliedIndex, true);
@@ -272,12 +233,8 @@ public final class ReplicaReads {
     // ---- readers on any thread -------------------------------------------------------------------------------------
 
     /** Null while the rows must not be read. */
-    public Rows rows() {
-        return rows;
-    }
-
-    public long visibleIndex() {
-        return visibleIndex;
+    public ReadState state() {
+        return state;
     }
 
     /** Records a read. Returns true if the loop must request a lease. */
@@ -296,7 +253,7 @@ public final class ReplicaReads {
         synchronized (waiting) {
             // The order matters: the loop publishes the index before it reads this field.
             anyWaiting = true;
-            if (visibleIndex < index && rows != null && waiting.size() < MAX_WAITING) {
+            if (visibleIndex < index && state != null && waiting.size() < MAX_WAITING) {
                 Waiter waiter = new Waiter(index, store.clock().nanoTime(), new CompletableFuture<>());
                 waiting.add(waiter);
                 return waiter.isVisible;

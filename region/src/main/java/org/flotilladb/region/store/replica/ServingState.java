@@ -1,32 +1,24 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.concurrent.atomic.AtomicLong;
-import org.flotilladb.region.group.LeaseClock.Lease;
-import org.flotilladb.region.store.txn.RegionReadCache;
+import org.flotilladb.region.store.txn.CommandReader;
 
 /**
- * Whether a peer serves requests and reads, and under which lease. A new leader serves after it has applied an entry of
- * its own term and has received a timestamp from the Placement Driver.
+ * Whether a peer serves requests as the leader. A new leader serves after it has applied an entry of its own term and has
+ * received a timestamp from the Placement Driver.
  *
- * <p>The loop changes this state. Local readers call {@link #published}, {@link #cache}, {@link #holds} and
- * {@link #raiseMaxTs} on their own threads.
+ * <p>The loop changes this state. Local readers call {@link #raiseMaxTs} on their own threads.
  */
 public final class ServingState {
-    /** What a local reader must find unchanged after its read. Replaced whenever any part of it changes. */
-    public record Published(long term, long rangeVersion, Lease lease) {
-        public static final Published NONE = new Published(0, 0, Lease.NONE);
-    }
-
     private final RegionPeer peer;
     private final StoreContext store;
     /** The highest timestamp at which the Region was read. Later commits get higher timestamps. */
     private final AtomicLong maxTs = new AtomicLong();
 
-    private volatile Published published = Published.NONE;
     /** Null while the peer serves nothing, and from an entry that changes more than single rows until it is visible. */
-    private volatile RegionReadCache cache;
+    private CommandReader reader;
 
-    private boolean cacheEnded;
+    private boolean readerEnded;
     /** The term in which this peer is the leader, or 0. */
     private long ledTerm;
     /** The term in which this leader serves, or 0. */
@@ -39,12 +31,8 @@ public final class ServingState {
         this.store = store;
     }
 
-    Published published() {
-        return published;
-    }
-
-    RegionReadCache cache() {
-        return cache;
+    CommandReader reader() {
+        return reader;
     }
 
     long serveTerm() {
@@ -96,16 +84,16 @@ public final class ServingState {
                 store.freshTimestamp(ts -> start(term, ts));
             }
         }
-        publish();
+        peer.publish();
     }
 
     private void start(long term, long freshTs) {
-        // A second timestamp of the same term is ignored: the cache already depends on the first one.
+        // A second timestamp of the same term is ignored: the reader already depends on the first one.
         if (peer.group().node().isLeader() && peer.group().node().term() == term && serveTerm != term) {
             raiseMaxTs(freshTs);
-            cache = newCache(freshTs);
+            reader = newReader(freshTs);
             serveTerm = term;
-            publish();
+            peer.publish();
             store.report(peer);
         }
     }
@@ -122,82 +110,36 @@ public final class ServingState {
     void stop() {
         serveTerm = 0;
         peer.reads.stop();
-        cache = null;
-        cacheEnded = false;
+        reader = null;
+        readerEnded = false;
         timestampRequested = false;
     }
 
-    /** Makes all local reads fail that have not finished. */
-    void withdraw() {
-        published = Published.NONE;
+    // ---- the reader of commands ------------------------------------------------------------------------------------
+
+    private CommandReader newReader(long rolledBackUpTo) {
+        return new CommandReader(store.data(), store.clock(), store.failPoints(), peer.region(), rolledBackUpTo);
     }
 
-    /** Publishes the lease and the range under which local readers are served. */
-    void publish() {
-        peer.reads.publish();
-        if (cache == null && !cacheEnded && peer.reads.isFollowing()) {
-            cache = newCache(Long.MAX_VALUE);
-        }
-        Published now = Published.NONE;
-        if (peer.serving() && peer.mayServeReads()) {
-            Lease lease = peer.configChanges.usableLease(peer.group().lease());
-            if (peer.group().isResting() && store.failPoints().hit("resting-lease-kept")) {
-                lease = Lease.FOREVER;
-            }
-            now = new Published(serveTerm, peer.region().getEpoch().getRangeVersion(), lease);
-        }
-        if (!now.equals(published)) {
-            published = now;
+    /** Drops the reader before an entry changes more than single rows. {@link #applied} creates a new one. */
+    void endReader() {
+        if (reader != null) {
+            reader = null;
+            readerEnded = true;
         }
     }
 
-    /** Reads the clock, and returns whether the lease is still valid. Any thread. */
-    boolean holds(Lease lease) {
-        return store.leases().holds(lease);
-    }
-
-    // ---- the cache of newest versions ------------------------------------------------------------------------------
-
-    private RegionReadCache newCache(long rolledBackUpTo) {
-        return new RegionReadCache(
-                store.data(), store.versions(), store.clock(), store.failPoints(), peer.region(), rolledBackUpTo);
-    }
-
-    /** Drops the cache before all rows of the Region are replaced. */
-    void dropCache() {
-        cache = null;
-    }
-
-    /** Drops the cache before an entry changes more than single rows. {@link #applied} creates a new one. */
-    void endCache() {
-        if (cache != null) {
-            cache = null;
-            cacheEnded = true;
-        }
-    }
-
-    /** Updates the cache when the applied entries are visible. */
+    /** Updates the reader when the applied entries are visible. */
     void applied() {
-        if (cache != null) {
-            cache.visible();
+        if (reader != null) {
+            reader.visible();
         }
-        if (cacheEnded) {
-            replaceCache();
+        if (readerEnded && peer.serving()) {
+            // The Region may have received rows of another Region, and with them records of transactions that were
+            // rolled back there.
+            reader = newReader(Long.MAX_VALUE);
+            store.freshTimestamp(reader::setRolledBackBefore);
         }
-    }
-
-    /**
-     * The Region may have received rows of another Region, and with them records of transactions that were rolled back
-     * there.
-     */
-    private void replaceCache() {
-        cacheEnded = false;
-        if (!peer.serving()) {
-            // A follower that serves reads gets its cache from publish().
-            return;
-        }
-        RegionReadCache next = newCache(Long.MAX_VALUE);
-        cache = next;
-        store.freshTimestamp(next::setRolledBackBefore);
+        readerEnded = false;
     }
 }

@@ -10,13 +10,12 @@ import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
+import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.txn.PendingCommand;
-import org.flotilladb.region.store.txn.VersionCache;
 import org.flotilladb.region.store.txn.WaitForGraph;
 
 /** What the peers of Regions need from their Store. Called by the loop alone. */
@@ -25,12 +24,9 @@ public interface StoreContext {
 
     LeaseClock leases();
 
-    KvStore data();
+    BlockStore data();
 
-    /** The newest versions of recently used keys. */
-    VersionCache versions();
-
-    /** The states that the peers publish for reads of the newest versions. */
+    /** The states that the peers publish for reads outside the loop. */
     ReadStates readStates();
 
     LogStore logs();

@@ -3,20 +3,20 @@ package org.flotilladb.region.store.txn;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.TreeSet;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
 
 /**
  * The stored keys of all locks of a Region. A search in the data store has to skip the deletion markers of earlier locks,
- * and this set avoids it. A key is added before its lock is visible, and removed after its deletion is. The loop changes
- * the set. Any thread may call {@link #anyIn}.
+ * and this set avoids it. A key is added before its lock is visible, and removed after its deletion is. Used by the loop
+ * alone.
  */
 final class LockedKeys {
     private static final int MAX_KEYS = 512;
 
-    private final ConcurrentSkipListSet<byte[]> keys = new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
+    private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
     /** The locks whose deletion is applied, but not visible yet. */
     private final List<byte[]> released = new ArrayList<>();

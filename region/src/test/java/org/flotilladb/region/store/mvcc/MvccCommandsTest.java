@@ -26,6 +26,7 @@ import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.mvcc.MvccCommands.Writes;
+import org.flotilladb.region.store.mvcc.MvccReader.PageLimits;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -245,7 +246,8 @@ class MvccCommandsTest {
         assertEquals("v1", text(MvccReader.get(counting, KEY, now).value()));
         assertEquals(ts("2"), MvccCommands.changedTs(counting, KEY, MvccCommands.newest(counting, KEY)));
         for (boolean reverse : new boolean[] {false, true}) {
-            Page page = MvccReader.scan(counting, KEY, null, reverse, 10, 1000, now, new long[0], false);
+            Page page = MvccReader.scan(
+                    counting, KeySpan.of(KEY, null), reverse, new PageLimits(10, 1000), now, MvccReader.NO_BYPASS);
             assertEquals("v1", text(page.rows().get(0).value()));
         }
         assertEquals(
@@ -313,7 +315,12 @@ class MvccCommandsTest {
             assertEquals(expected, value == null ? "none" : text(value), "at " + at + ", seed " + seed);
             for (boolean reverse : new boolean[] {false, true}) {
                 Page page = MvccReader.scan(
-                        store, KEY, null, reverse, 10, 1000, ts(String.valueOf(at)), new long[0], false);
+                        store,
+                        KeySpan.of(KEY, null),
+                        reverse,
+                        new PageLimits(10, 1000),
+                        ts(String.valueOf(at)),
+                        MvccReader.NO_BYPASS);
                 String seen =
                         page.rows().isEmpty() ? "none" : text(page.rows().get(0).value());
                 assertEquals(expected, seen, "scan at " + at + ", reverse " + reverse + ", seed " + seed);

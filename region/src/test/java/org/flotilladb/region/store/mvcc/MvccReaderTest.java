@@ -20,6 +20,7 @@ import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.store.mvcc.MvccReader.PageLimits;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -139,7 +140,8 @@ class MvccReaderTest {
         byte[] from = bytes(start);
         byte[] to = end == null ? null : bytes(end);
         while (true) {
-            Page page = MvccReader.scan(store, from, to, reverse, limit, 1 << 20, readTs, new long[0], false);
+            Page page = MvccReader.scan(
+                    store, KeySpan.of(from, to), reverse, new PageLimits(limit, 1 << 20), readTs, MvccReader.NO_BYPASS);
             for (Pair row : page.rows()) {
                 seen.append(new String(row.key(), StandardCharsets.UTF_8))
                         .append('=')
@@ -208,7 +210,13 @@ class MvccReaderTest {
                 return store.cursor(family, lower, upper);
             }
         };
-        Page page = MvccReader.scan(watched, bytes("a"), bytes("z"), reverse, 2, 1 << 20, 50, new long[0], false);
+        Page page = MvccReader.scan(
+                watched,
+                KeySpan.of(bytes("a"), bytes("z")),
+                reverse,
+                new PageLimits(2, 1 << 20),
+                50,
+                MvccReader.NO_BYPASS);
         assertEquals(2, page.rows().size());
         assertEquals(List.of(from + " " + to), looked);
     }
@@ -226,7 +234,8 @@ class MvccReaderTest {
             things.append(" k").append(i).append(":del@10/5");
         }
         given(things.toString());
-        Page page = MvccReader.scan(store, bytes("a"), null, reverse, 100, 1 << 20, 50, new long[0], false);
+        Page page = MvccReader.scan(
+                store, KeySpan.of(bytes("a"), null), reverse, new PageLimits(100, 1 << 20), 50, MvccReader.NO_BYPASS);
         assertEquals(1, page.rows().size());
         assertNotNull(page.resumeKey());
         assertEquals(reverse ? "z=2 a=1" : "a=1 z=2", scan("a", null, reverse, 100, 50));
@@ -235,7 +244,8 @@ class MvccReaderTest {
     @Test
     void pagesEndBySize() {
         given("a:put@10/5=1 b:put@10/5=2 c:put@10/5=3");
-        Page page = MvccReader.scan(store, bytes("a"), null, false, 100, 3, 50, new long[0], false);
+        Page page = MvccReader.scan(
+                store, KeySpan.of(bytes("a"), null), false, new PageLimits(100, 3), 50, MvccReader.NO_BYPASS);
         assertEquals(2, page.rows().size());
         assertEquals("c", new String(page.resumeKey(), StandardCharsets.UTF_8));
     }

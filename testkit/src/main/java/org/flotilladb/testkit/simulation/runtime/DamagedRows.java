@@ -83,6 +83,11 @@ public final class DamagedRows {
         return isEmpty() ? view : new View(view, copy());
     }
 
+    /** Reverses {@link #over}. */
+    static KvReader below(KvReader rows) {
+        return rows instanceof Reader reader ? reader.rows : rows;
+    }
+
     private static class Reader implements KvReader {
         private final KvReader rows;
         private final DamagedRows damaged;

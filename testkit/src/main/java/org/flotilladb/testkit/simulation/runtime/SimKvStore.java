@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
@@ -56,6 +57,11 @@ public final class SimKvStore implements KvStore {
     /** All written rows, including damaged ones, for checks. */
     public KvStore written() {
         return live;
+    }
+
+    /** The rows of a store or of its snapshot, including damaged ones, for checks. */
+    public static KvReader undamaged(KvReader rows) {
+        return rows instanceof SimKvStore store ? store.live : DamagedRows.below(rows);
     }
 
     /** Causes a power failure during the write after the next {@code writes}. */

@@ -1,0 +1,325 @@
+package org.flotilladb.region.store.blocks;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
+import org.flotilladb.region.store.mvcc.KeySpan;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The blocks of one Store. They do not overlap, and each has all changes up to the write batch that is being written.
+ * Thread-safe: lookups take no lock.
+ *
+ * <p>A new block is on probation, and is evicted first unless a read uses it. So blocks that are read once do not displace
+ * the others. See Yang et al., "FIFO queues are all you need for cache eviction" (2023).
+ */
+final class BlockCache {
+    private static final int PROBATION_SHARE = 8;
+    private static final int ROOM_SHARE = 64;
+    private static final int HISTORY_SHARE = 16;
+    private static final long MAX_HISTORY_BYTES = 1 << 20;
+
+    /** About a minute. A block that was not read for so long makes room for large scans. */
+    private static final int IDLE_TICKS = 600;
+
+    private static final int SLOTS_PER_TICK = 256;
+
+    /** One load replaces so many blocks of single keys at most. */
+    private static final int MAX_REPLACED = 256;
+
+    private final BlockSettings settings;
+    private final FailPoints failPoints;
+    private final ConcurrentSkipListMap<byte[], BlockSlot> byStart =
+            new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final SlotQueue probation = new SlotQueue();
+    private final SlotQueue proven = new SlotQueue();
+
+    /** All changes after {@link #historyFrom}. A block that a reader has loaded may lack some of them. */
+    private final ArrayDeque<RowChange> history = new ArrayDeque<>();
+
+    private long historyBytes;
+    private long historyFrom;
+
+    /** Whether a reader has ever offered a block. Until then writes cost nothing. */
+    private boolean isInUse;
+
+    private boolean closed;
+    private volatile long sizeBytes;
+    private volatile boolean lacksRoom;
+    private volatile int ticks;
+    private volatile int loads;
+
+    BlockCache(BlockSettings settings, FailPoints failPoints) {
+        this.settings = settings;
+        this.failPoints = failPoints;
+    }
+
+    // ---- lookups ---------------------------------------------------------------------------------------------------
+
+    /** The block that contains a key. */
+    @Nullable
+    RowBlock at(byte[] key) {
+        Map.Entry<byte[], BlockSlot> entry = byStart.floorEntry(key);
+        RowBlock block = entry == null ? null : entry.getValue().block;
+        if (entry == null || block == null || !block.span.endsAfter(key)) {
+            return null;
+        }
+        entry.getValue().use(ticks, loads);
+        return block;
+    }
+
+    /** The block that contains the last keys of a span. */
+    @Nullable
+    RowBlock atEnd(KeySpan span) {
+        Map.Entry<byte[], BlockSlot> entry = span.end() == null ? byStart.lastEntry() : byStart.lowerEntry(span.end());
+        RowBlock block = entry == null ? null : entry.getValue().block;
+        if (entry == null || block == null || block.span.endsBefore(span)) {
+            return null;
+        }
+        entry.getValue().use(ticks, loads);
+        return block;
+    }
+
+    /**
+     * The first part of a span, in the order of a scan, up to the next block. Blocks of single keys do not count: it is
+     * cheaper to read them again than to seek behind each of them. Never empty.
+     */
+    KeySpan gap(KeySpan span, boolean reverse) {
+        if (sizeBytes == 0) {
+            return span;
+        }
+        Map<byte[], BlockSlot> next = !reverse
+                ? byStart.tailMap(span.start(), false)
+                : span.end() == null
+                        ? byStart.descendingMap()
+                        : byStart.headMap(span.end(), false).descendingMap();
+        int passed = 0;
+        for (BlockSlot slot : next.values()) {
+            RowBlock block = slot.block;
+            if (reverse ? !block.span.endsAfter(span.start()) : !span.endsAfter(block.span.start())) {
+                break;
+            }
+            if (block.storedKeys() > 1 || ++passed > MAX_REPLACED) {
+                // Another thread may have added a block at the end of the span.
+                return !reverse
+                        ? new KeySpan(span.start(), block.span.start())
+                        : block.span.endsBefore(span) ? new KeySpan(block.span.end(), span.end()) : span;
+            }
+        }
+        return span;
+    }
+
+    /** Whether more blocks fit without an eviction. If not, the next tick looks for idle ones. */
+    boolean hasRoom() {
+        long maxBytes = settings.memory().shareBytes();
+        boolean hasRoom = sizeBytes < maxBytes - maxBytes / ROOM_SHARE;
+        if (!hasRoom && !lacksRoom) {
+            lacksRoom = true;
+        }
+        return hasRoom;
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    // ---- changes ---------------------------------------------------------------------------------------------------
+
+    /**
+     * Adds blocks in place of those that they overlap, unless the history is too short for them.
+     *
+     * @param blocks adjacent ones, in ascending order
+     * @param batch the blocks contain all changes up to this write batch
+     */
+    synchronized void add(List<RowBlock> blocks, long batch) {
+        if (!isInUse && !closed) {
+            isInUse = true;
+            settings.memory().join();
+        }
+        if (closed || batch < historyFrom) {
+            return;
+        }
+        KeySpan span = new KeySpan(
+                blocks.get(0).span.start(), blocks.get(blocks.size() - 1).span.end());
+        List<RowChange> missed = changesSince(batch, span);
+        removeOverlapping(span);
+        int before = loads;
+        loads = before + 1;
+        int from = 0;
+        for (RowBlock block : blocks) {
+            int to = endWithin(missed, from, block.span);
+            block.after(missed.subList(from, to)).split(settings).forEach(this::insert);
+            from = to;
+        }
+        evict();
+    }
+
+    private List<RowChange> changesSince(long batch, KeySpan span) {
+        List<RowChange> found = new ArrayList<>();
+        for (Iterator<RowChange> changes = history.descendingIterator(); changes.hasNext(); ) {
+            RowChange change = changes.next();
+            if (change.batch() <= batch) {
+                break;
+            }
+            if (span.contains(change.key()) && !failPoints.hit("block-added-without-history")) {
+                found.add(change);
+            }
+        }
+        Collections.reverse(found);
+        found.sort(RowChange.BY_KEY);
+        return found;
+    }
+
+    private static int endWithin(List<RowChange> sorted, int from, KeySpan span) {
+        int to = from;
+        while (to < sorted.size() && span.endsAfter(sorted.get(to).key())) {
+            to++;
+        }
+        return to;
+    }
+
+    /** Applies a write batch. The data store must not have it yet. */
+    synchronized void apply(long batch, RowWrites writes) {
+        if (!isInUse) {
+            historyFrom = batch;
+            return;
+        }
+        writes.replaced().forEach(span -> forget(batch, span));
+        List<RowChange> changes = writes.changes(batch, failPoints);
+        changes.sort(RowChange.BY_KEY);
+        remember(changes);
+        for (int from = 0, to; from < changes.size(); from = to) {
+            Map.Entry<byte[], BlockSlot> entry =
+                    byStart.floorEntry(changes.get(from).key());
+            to = entry == null ? from : endWithin(changes, from, entry.getValue().block.span);
+            if (entry != null && to > from) {
+                change(entry.getValue(), changes.subList(from, to));
+            } else {
+                to++;
+            }
+        }
+        evict();
+    }
+
+    private void change(BlockSlot slot, List<RowChange> changes) {
+        List<RowBlock> parts = slot.block.after(changes).split(settings);
+        Objects.requireNonNull(slot.queue).sizeBytes += parts.get(0).heapBytes() - slot.block.heapBytes();
+        slot.block = parts.get(0);
+        parts.subList(1, parts.size()).forEach(this::insert);
+    }
+
+    private void remember(List<RowChange> changes) {
+        long maxBytes = Math.min(MAX_HISTORY_BYTES, settings.memory().shareBytes() / HISTORY_SHARE);
+        for (RowChange change : changes) {
+            history.add(change);
+            historyBytes += change.heapBytes();
+            while (historyBytes > maxBytes) {
+                RowChange oldest = history.remove();
+                historyBytes -= oldest.heapBytes();
+                historyFrom = Math.max(historyFrom, oldest.batch());
+            }
+        }
+    }
+
+    /** Removes the blocks of a span whose rows a write batch changes in an unknown way. */
+    synchronized void forget(long batch, KeySpan span) {
+        historyFrom = batch;
+        if (!failPoints.hit("block-of-removed-range-kept")) {
+            removeOverlapping(span);
+        }
+        evict();
+    }
+
+    private void removeOverlapping(KeySpan span) {
+        Map.Entry<byte[], BlockSlot> before = byStart.lowerEntry(span.start());
+        if (before != null && before.getValue().block.span.endsAfter(span.start())) {
+            remove(before.getValue());
+        }
+        for (Map.Entry<byte[], BlockSlot> next = byStart.ceilingEntry(span.start());
+                next != null && span.endsAfter(next.getKey());
+                next = byStart.higherEntry(next.getKey())) {
+            remove(next.getValue());
+        }
+    }
+
+    private void insert(RowBlock block) {
+        BlockSlot slot = new BlockSlot(block, ticks, loads);
+        // To load a merged block again takes much longer than its size suggests.
+        (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
+        byStart.put(block.span.start(), slot);
+    }
+
+    private void remove(BlockSlot slot) {
+        byStart.remove(slot.block.span.start());
+        Objects.requireNonNull(slot.queue).remove(slot);
+    }
+
+    // ---- eviction --------------------------------------------------------------------------------------------------
+
+    private void evict() {
+        long maxBytes = settings.memory().shareBytes();
+        // Readers may mark blocks as fast as this loop clears the marks.
+        int secondChances = SLOTS_PER_TICK;
+        while (probation.sizeBytes + proven.sizeBytes > maxBytes) {
+            boolean fromProbation = proven.oldest == null || probation.sizeBytes > maxBytes / PROBATION_SHARE;
+            BlockSlot slot = Objects.requireNonNull(fromProbation ? probation.oldest : proven.oldest);
+            if (slot.isUsed && (fromProbation || secondChances-- > 0)) {
+                prove(slot);
+            } else {
+                remove(slot);
+            }
+        }
+        sizeBytes = probation.sizeBytes + proven.sizeBytes;
+    }
+
+    private void prove(BlockSlot slot) {
+        Objects.requireNonNull(slot.queue).remove(slot);
+        slot.isUsed = false;
+        proven.add(slot);
+    }
+
+    /** Evicts idle blocks if others need their room, and follows the share of this Store. */
+    synchronized void tick() {
+        int before = ticks;
+        ticks = before + 1;
+        if (lacksRoom) {
+            lacksRoom = false;
+            evictIdle(probation);
+            evictIdle(proven);
+        }
+        evict();
+    }
+
+    private void evictIdle(SlotQueue queue) {
+        for (int i = 0; i < SLOTS_PER_TICK && queue.oldest != null; i++) {
+            BlockSlot slot = queue.oldest;
+            if (ticks - slot.usedTick > IDLE_TICKS) {
+                remove(slot);
+            } else if (queue == proven || slot.isUsed) {
+                queue.remove(slot);
+                proven.add(slot);
+            } else {
+                break;
+            }
+        }
+    }
+
+    synchronized void close() {
+        if (isInUse) {
+            settings.memory().leave();
+        }
+        isInUse = false;
+        closed = true;
+        history.clear();
+        removeOverlapping(KeySpan.ALL);
+        sizeBytes = 0;
+    }
+}

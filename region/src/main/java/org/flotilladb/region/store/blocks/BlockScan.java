@@ -1,0 +1,258 @@
+package org.flotilladb.region.store.blocks;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import org.flotilladb.proto.LockInfo;
+import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads.Page;
+import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.MvccReader;
+import org.jspecify.annotations.Nullable;
+
+/** Reads one page of a {@link RowSnapshot}. It loads the blocks that are missing, and merges those of deleted rows. */
+final class BlockScan {
+    /** A load of more blocks belongs to a large scan, and evicts nothing. */
+    private static final int MAX_SMALL_LOAD_BLOCKS = 4;
+
+    /** Each load of a page has twice the keys of the one before, up to so many blocks. */
+    private static final int MAX_GROWN_LOAD_BLOCKS = 16;
+
+    /** A data store in memory needs blocks only to skip so many blocks of deleted keys. */
+    private static final int MAX_DELETED_BLOCKS_OF_MEMORY = 2;
+
+    /** For more rows of one block, a scan of the storage snapshot is cheaper than a seek for each. */
+    private static final int MAX_SEEKS = 3;
+
+    private static final int MAX_FIRST_CAPACITY = 256;
+
+    private final RowSnapshot snapshot;
+    private final BlockCache cache;
+    private final BlockSettings settings;
+    private final boolean reverse;
+    private final int limit;
+    private final int maxBytes;
+    private final long readTs;
+    private final long[] bypass;
+
+    /** The keys that are not read yet; null when the page is complete. */
+    private @Nullable KeySpan rest;
+
+    private List<Pair> rows = List.of();
+    private long bytes;
+    private int keysPassed;
+    private byte @Nullable [] resumeKey;
+    private @Nullable LockInfo locked;
+
+    private boolean loads;
+    private int lastLoadKeys;
+
+    /** The blocks with few live rows that the scan has passed, in its order. */
+    private final List<RowBlock> sparse = new ArrayList<>();
+
+    BlockScan(
+            RowSnapshot snapshot, KeySpan span, boolean reverse, int limit, int maxBytes, long readTs, long[] bypass) {
+        this.snapshot = snapshot;
+        this.cache = snapshot.store.cache;
+        this.settings = snapshot.store.settings;
+        this.rest = span.endsAfter(span.start()) ? span : null;
+        this.reverse = reverse;
+        this.limit = limit;
+        this.maxBytes = maxBytes;
+        this.readTs = readTs;
+        this.bypass = bypass;
+        this.loads = !snapshot.store.isInMemory();
+    }
+
+    Page run() {
+        while (rest != null) {
+            RowBlock block = reverse ? cache.atEnd(rest) : cache.at(rest.start());
+            if (block != null) {
+                read(block, rest);
+            } else if (loads) {
+                load(cache.gap(rest, reverse));
+            } else {
+                readWithoutBlocks(cache.gap(rest, reverse));
+            }
+        }
+        mergeSparse();
+        return new Page(rows, resumeKey, locked);
+    }
+
+    private void load(KeySpan gap) {
+        int grownKeys = Math.min(2 * lastLoadKeys, MAX_GROWN_LOAD_BLOCKS * settings.rows());
+        lastLoadKeys =
+                Math.max(Math.max(settings.rows(), grownKeys), Math.min(limit - rows.size(), MvccReader.MAX_KEYS));
+        RowBlock loaded = BlockLoader.load(snapshot.stored, snapshot.batch, gap, reverse, lastLoadKeys);
+        boolean isKept = lastLoadKeys <= MAX_SMALL_LOAD_BLOCKS * settings.rows() || cache.hasRoom();
+        List<RowBlock> blocks =
+                isKept || loaded.liveRows < loaded.size() / 2 ? loaded.split(settings) : List.of(loaded);
+        if (isKept) {
+            cache.add(blocks, snapshot.batch);
+        }
+        for (int i = 0; i < blocks.size() && rest != null; i++) {
+            read(blocks.get(reverse ? blocks.size() - 1 - i : i), rest);
+        }
+    }
+
+    private void readWithoutBlocks(KeySpan gap) {
+        Page page = scanStored(gap, MAX_DELETED_BLOCKS_OF_MEMORY * settings.rows());
+        loads = page.rows().isEmpty() && page.resumeKey() != null && page.locked() == null;
+        if (!loads) {
+            take(page, gap);
+        }
+    }
+
+    /** Reads the first keys of a span from their block. */
+    private void read(RowBlock block, KeySpan span) {
+        if (!snapshot.serves(block, readTs)) {
+            readStored(span.within(block.span));
+            return;
+        }
+        if (settings.fitOneBlock(2L * block.liveRows, 2L * block.liveBytes)) {
+            sparse.add(block);
+        }
+        int from = block.countBelow(span.start());
+        int to = block.countBelow(span.end());
+        int seeks = 0;
+        for (int i = 0; i < to - from; i++) {
+            int row = reverse ? to - 1 - i : from + i;
+            boolean isCurrent = snapshot.isCurrent(block, row, readTs);
+            if (isCurrent && !block.hasValue(row)) {
+                continue;
+            }
+            byte[] key = block.key(row);
+            if (isFull()) {
+                endBefore(key, null);
+                return;
+            }
+            if (isCurrent) {
+                add(key, snapshot.value(block, row, key));
+            } else if (++seeks > MAX_SEEKS && block.horizon.purgedKeys() == 0) {
+                KeySpan left =
+                        reverse ? new KeySpan(span.start(), KeySpan.of(key).end()) : new KeySpan(key, span.end());
+                readStored(left.within(block.span));
+                return;
+            } else if (!seek(key)) {
+                return;
+            }
+        }
+        keysPassed += Math.max(1, to - from);
+        pass(block.span);
+    }
+
+    /** Reads a key from the storage snapshot. Returns false if its lock ends the page. */
+    private boolean seek(byte[] key) {
+        Read read = MvccReader.get(snapshot.stored, key, readTs, bypass);
+        if (read.locked() != null) {
+            endBefore(key, read.locked());
+        } else if (read.value() != null) {
+            add(key, read.value());
+        }
+        return read.locked() == null;
+    }
+
+    private void readStored(KeySpan part) {
+        keysPassed += settings.rows();
+        take(scanStored(part, MvccReader.MAX_KEYS), part);
+    }
+
+    private Page scanStored(KeySpan part, int maxDeletedKeys) {
+        return MvccReader.scan(
+                snapshot.stored,
+                part,
+                reverse,
+                new MvccReader.PageLimits(limit - rows.size(), (int) (maxBytes - bytes), maxDeletedKeys),
+                readTs,
+                bypass);
+    }
+
+    private void take(Page page, KeySpan part) {
+        if (rows.isEmpty() && (page.resumeKey() != null || part == rest)) {
+            rows = page.rows();
+        } else {
+            page.rows().forEach(row -> add(row.key(), row.value()));
+        }
+        if (page.resumeKey() == null) {
+            pass(part);
+        } else {
+            end(page.resumeKey(), page.locked());
+        }
+    }
+
+    private void add(byte[] key, byte[] value) {
+        if (rows.isEmpty()) {
+            rows = new ArrayList<>(Math.min(limit, MAX_FIRST_CAPACITY));
+        }
+        rows.add(new Pair(key, value));
+        bytes += key.length + value.length;
+    }
+
+    private boolean isFull() {
+        return rows.size() >= limit || bytes >= maxBytes;
+    }
+
+    /** Continues after keys that are read. */
+    private void pass(KeySpan part) {
+        if (rest == null || !(reverse ? part.startsAfter(rest) : part.endsBefore(rest))) {
+            rest = null;
+        } else if (isFull() || keysPassed >= MvccReader.MAX_KEYS) {
+            end(reverse ? part.start() : part.end(), null);
+        } else {
+            rest = reverse ? new KeySpan(rest.start(), part.start()) : new KeySpan(part.end(), rest.end());
+        }
+    }
+
+    private void endBefore(byte[] key, @Nullable LockInfo lock) {
+        end(reverse ? KeySpan.of(key).end() : key, lock);
+    }
+
+    private void end(byte[] resume, @Nullable LockInfo lock) {
+        rest = null;
+        resumeKey = resume;
+        locked = rows.isEmpty() ? lock : null;
+    }
+
+    /**
+     * Merges the sparse blocks, so that the next scan passes n deleted keys in about log n steps. A merged block serves no
+     * reader from before its last deletion. So it has at most as many keys as follow it in the scan: the poll of a queue
+     * that has missed the last n deletions reads about 2n keys from its storage snapshot, and not all.
+     */
+    private void mergeSparse() {
+        long followingKeys = 0;
+        for (int to = sparse.size(), from; to > 0; to = from) {
+            long keys = 0;
+            long liveRows = 0;
+            long liveBytes = 0;
+            for (from = to; from > 0; from--) {
+                RowBlock block = sparse.get(from - 1);
+                liveRows += block.liveRows;
+                liveBytes += block.liveBytes;
+                long blockKeys = Math.max(1, block.storedKeys());
+                if (from < to
+                        && (keys + blockKeys > followingKeys
+                                || !settings.fitOneBlock(2 * liveRows, 2 * liveBytes)
+                                || !areAdjacent(block, sparse.get(from)))) {
+                    break;
+                }
+                keys += blockKeys;
+            }
+            if (to - from > 1) {
+                List<RowBlock> blocks = new ArrayList<>(sparse.subList(from, to));
+                if (reverse) {
+                    Collections.reverse(blocks);
+                }
+                cache.add(List.of(RowBlock.merge(blocks)), snapshot.batch);
+            }
+            followingKeys += keys;
+        }
+    }
+
+    private boolean areAdjacent(RowBlock block, RowBlock next) {
+        return reverse
+                ? Arrays.equals(next.span.end(), block.span.start())
+                : Arrays.equals(block.span.end(), next.span.start());
+    }
+}

@@ -1,0 +1,84 @@
+package org.flotilladb.region.store.blocks;
+
+import org.jspecify.annotations.Nullable;
+
+/** The place of a block in the {@link BlockCache}. Readers call {@link #use}; all else needs the lock of the cache. */
+final class BlockSlot {
+    /** The scan that has loaded a block returns to it for its next page or row. That is no sign of further reads. */
+    private static final int FIRST_USE_LOADS = 4;
+
+    private static final int FIRST_USE_TICKS = 2;
+
+    private final int addedTick;
+    private final int addedLoad;
+
+    volatile RowBlock block;
+
+    /** Not volatile: a lost update only changes which block is evicted. */
+    boolean isUsed;
+
+    int usedTick;
+
+    @Nullable
+    SlotQueue queue;
+
+    @Nullable
+    BlockSlot older;
+
+    @Nullable
+    BlockSlot newer;
+
+    BlockSlot(RowBlock block, int tick, int load) {
+        this.addedTick = tick;
+        this.addedLoad = load;
+        this.block = block;
+        this.usedTick = tick;
+    }
+
+    /** Writes only what changes, so that the readers of one block do not slow each other down. */
+    void use(int tick, int load) {
+        if ((!isUsed || usedTick != tick)
+                && (load - addedLoad >= FIRST_USE_LOADS || tick - addedTick >= FIRST_USE_TICKS)) {
+            isUsed = true;
+            usedTick = tick;
+        }
+    }
+
+    /** Slots in the order of their arrival. */
+    static final class SlotQueue {
+        @Nullable
+        BlockSlot oldest;
+
+        private @Nullable BlockSlot newest;
+        long sizeBytes;
+
+        void add(BlockSlot slot) {
+            slot.queue = this;
+            slot.older = newest;
+            if (newest == null) {
+                oldest = slot;
+            } else {
+                newest.newer = slot;
+            }
+            newest = slot;
+            sizeBytes += slot.block.heapBytes();
+        }
+
+        void remove(BlockSlot slot) {
+            if (slot.older == null) {
+                oldest = slot.newer;
+            } else {
+                slot.older.newer = slot.newer;
+            }
+            if (slot.newer == null) {
+                newest = slot.older;
+            } else {
+                slot.newer.older = slot.older;
+            }
+            slot.queue = null;
+            slot.older = null;
+            slot.newer = null;
+            sizeBytes -= slot.block.heapBytes();
+        }
+    }
+}

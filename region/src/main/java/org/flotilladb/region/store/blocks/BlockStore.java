@@ -1,0 +1,257 @@
+package org.flotilladb.region.store.blocks;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.flotilladb.region.runtime.DataCompactor;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvReader;
+import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A data store with blocks of its newest rows. All writes must pass through it. The methods of {@link KvReader} and
+ * {@link #snapshot} bypass the blocks, so that checksums and Raft snapshots see what is stored. One thread writes, and any
+ * thread reads.
+ */
+public final class BlockStore implements KvStore {
+    final BlockSettings settings;
+    final BlockCache cache;
+    final FailPoints failPoints;
+
+    private final KvStore stored;
+
+    /** The keys of the finished collections. */
+    private final Map<String, KeySpan> collected = new ConcurrentSkipListMap<>();
+
+    /** The number of the last write batch that new storage snapshots are certain to contain. */
+    private volatile long visibleBatch;
+
+    public BlockStore(KvStore stored, BlockSettings settings, FailPoints failPoints) {
+        this.stored = stored;
+        this.settings = settings;
+        this.failPoints = failPoints;
+        this.cache = new BlockCache(settings, failPoints);
+    }
+
+    // ---- rows ------------------------------------------------------------------------------------------------------
+
+    /** The rows of this moment. The caller must close them soon. */
+    public RowSnapshot rows() {
+        // The number comes first: the storage snapshot may be newer than it, but not older.
+        long batch = visibleBatch;
+        return new RowSnapshot(this, batch, stored.snapshot());
+    }
+
+    /**
+     * Like {@link MvccCommands#newest}, but the version may be one that garbage collection has removed. For the writing
+     * thread.
+     *
+     * @param region the keys that may be read with this one
+     */
+    public @Nullable Pair newest(byte[] key, KeySpan region) {
+        RowBlock block = blockOf(key, region, stored, visibleBatch);
+        int at = block.find(key);
+        BlockRow row = at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
+        if (row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
+            return MvccCommands.newest(stored, key);
+        }
+        Pair version = row.newestTs() == 0
+                ? null
+                : new Pair(MvccKeys.write(key, row.newestTs()), row.lockTs() > 0 ? row.lockVersion() : row.version());
+        if (settings.observer() != null) {
+            settings.observer().foundNewest(stored, key, version);
+        }
+        return version;
+    }
+
+    /** Loads a key, so that {@link #newest} need not wait for the disk. */
+    public void prefetch(byte[] key, KeySpan region) {
+        blockOf(key, region, stored, visibleBatch);
+    }
+
+    /** Finds or loads the block of a key. While there is room, the keys that differ only in their last bits come with it. */
+    RowBlock blockOf(byte[] key, KeySpan region, KvReader rows, long batch) {
+        RowBlock block = cache.at(key);
+        if (block != null) {
+            return block;
+        }
+        if (key.length > 0 && cache.hasRoom()) {
+            KeySpan near = neighbors(key).within(region);
+            KeySpan after = cache.gap(new KeySpan(key, near.end()), false);
+            KeySpan before = cache.gap(new KeySpan(near.start(), KeySpan.of(key).end()), true);
+            block = BlockLoader.load(rows, batch, new KeySpan(before.start(), after.end()), false, settings.rows());
+        }
+        if (block == null || !block.span.contains(key)) {
+            block = BlockLoader.load(rows, batch, KeySpan.of(key), false, 1);
+        }
+        cache.add(List.of(block), batch);
+        return block;
+    }
+
+    /** A narrow span, so that the search cannot pass many deletion markers of other keys. */
+    private KeySpan neighbors(byte[] key) {
+        byte[] first = key.clone();
+        first[key.length - 1] &= (byte) -settings.rows();
+        byte[] end = key.clone();
+        end[key.length - 1] |= (byte) (settings.rows() - 1);
+        for (int at = key.length - 1; at >= 0; at--) {
+            if (++end[at] != 0) {
+                return new KeySpan(first, end);
+            }
+        }
+        return new KeySpan(first, KeySpan.of(key).end());
+    }
+
+    /** Called by the loop. */
+    public void tick() {
+        cache.tick();
+    }
+
+    /** The heap that the blocks take. */
+    public long blockBytes() {
+        return cache.sizeBytes();
+    }
+
+    // ---- writes ----------------------------------------------------------------------------------------------------
+
+    @Override
+    public KvBatch batch() {
+        return new RowWrites(stored.batch());
+    }
+
+    @Override
+    public void write(KvBatch batch) {
+        RowWrites writes = (RowWrites) batch;
+        if (!writes.changesRows()) {
+            stored.write(writes.stored);
+            return;
+        }
+        long number = visibleBatch + 1;
+        boolean isWritten = false;
+        try {
+            // The blocks come first: a reader must find the marks of all changes that its storage snapshot has.
+            cache.apply(number, writes);
+            stored.write(writes.stored);
+            isWritten = true;
+        } finally {
+            if (!isWritten) {
+                cache.forget(number, KeySpan.ALL);
+            }
+            visibleBatch = number;
+        }
+    }
+
+    @Override
+    public Collection collect(String name) {
+        collected.remove(name);
+        return new MeasuredCollection(name, stored.collect(name));
+    }
+
+    @Override
+    public void ingest(String name) {
+        long number = visibleBatch + 1;
+        cache.forget(number, collected.getOrDefault(name, KeySpan.ALL));
+        try {
+            stored.ingest(name);
+        } finally {
+            visibleBatch = number;
+        }
+    }
+
+    @Override
+    public void dropCollection(String name) {
+        collected.remove(name);
+        stored.dropCollection(name);
+    }
+
+    /** Frees the blocks. The data store stays open. */
+    @Override
+    public void close() {
+        cache.close();
+    }
+
+    /** Notes the keys of its rows, so that the blocks of other Regions stay when it is ingested. */
+    private final class MeasuredCollection implements Collection {
+        private final String name;
+        private final Collection rows;
+        private byte @Nullable [] first;
+        private byte[] last = BlockRow.NONE;
+
+        MeasuredCollection(String name, Collection rows) {
+            this.name = name;
+            this.rows = rows;
+        }
+
+        @Override
+        public void put(Family family, byte[] key, byte[] value) {
+            rows.put(family, key, value);
+            if (RowWrites.isInBlocks(family)) {
+                first = first == null || Arrays.compareUnsigned(key, first) < 0 ? key : first;
+                last = Arrays.compareUnsigned(key, last) > 0 ? key : last;
+            }
+        }
+
+        @Override
+        public void finish() {
+            rows.finish();
+            collected.put(name, first == null ? KeySpan.of(last) : MvccKeys.userKeys(first, last));
+        }
+
+        @Override
+        public void close() {
+            rows.close();
+        }
+    }
+
+    // ---- the data store --------------------------------------------------------------------------------------------
+
+    @Override
+    public byte @Nullable [] get(Family family, byte[] key) {
+        return stored.get(family, key);
+    }
+
+    @Override
+    public @Nullable Pair first(Family family, byte[] key, byte @Nullable [] upper) {
+        return stored.first(family, key, upper);
+    }
+
+    @Override
+    public KvCursor cursor(Family family, byte @Nullable [] lower, byte @Nullable [] upper) {
+        return stored.cursor(family, lower, upper);
+    }
+
+    @Override
+    public KvSnapshot snapshot() {
+        return stored.snapshot();
+    }
+
+    @Override
+    public boolean isInMemory() {
+        return stored.isInMemory();
+    }
+
+    @Override
+    public void sync() {
+        stored.sync();
+    }
+
+    @Override
+    public long approximateSizeBytes(byte @Nullable [] start, byte @Nullable [] end) {
+        return stored.approximateSizeBytes(start, end);
+    }
+
+    @Override
+    public DataCompactor compactor() {
+        return stored.compactor();
+    }
+
+    @Override
+    public List<String> collections() {
+        return stored.collections();
+    }
+}

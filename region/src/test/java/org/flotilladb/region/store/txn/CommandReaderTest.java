@@ -1,0 +1,52 @@
+package org.flotilladb.region.store.txn;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.BitSet;
+import java.util.stream.IntStream;
+import org.flotilladb.proto.Region;
+import org.flotilladb.region.runtime.Clock;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvStore.Family;
+import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
+import org.flotilladb.region.store.blocks.BlockStore;
+import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.mvcc.WriteRecord;
+import org.junit.jupiter.api.Test;
+
+class CommandReaderTest {
+    private static final byte[] KEY = {1};
+
+    @Test
+    void onlyRunsWithoutVersionsAreFoundToBeNew() {
+        MemoryKvStore data = new MemoryKvStore();
+        var batch = data.batch();
+        batch.put(Family.WRITE, MvccKeys.write(new byte[] {2, 19}, 2), WriteRecord.put(1, KEY));
+        data.write(batch);
+        BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(0)), FailPoints.OFF);
+        CommandReader reader =
+                new CommandReader(blocks, new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
+
+        BitSet areNew = reader.findNewKeys(IntStream.range(0, 60)
+                .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))
+                .toList());
+
+        assertEquals(
+                IntStream.range(0, 60).filter(i -> i / 20 != 1).boxed().toList(),
+                areNew.stream().boxed().toList());
+    }
+
+    private static final class StoppedClock implements Clock {
+        @Override
+        public long nanoTime() {
+            return 0;
+        }
+
+        @Override
+        public long wallMs() {
+            return 0;
+        }
+    }
+}
