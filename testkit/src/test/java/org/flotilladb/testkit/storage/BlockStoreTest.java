@@ -96,7 +96,7 @@ class BlockStoreTest {
                 open[i] = random.nextInt(1 + 6 * i * i) == 0 ? store.rows() : open[i];
             }
             readRandomly(open[random.nextInt(open.length)], random);
-            store.newest(randomKey(random), KeySpan.ALL);
+            store.newest(randomKey(random));
             assertTrue(store.blockBytes() <= maxBytes);
         }
     }
@@ -115,7 +115,7 @@ class BlockStoreTest {
                 Random random = new Random(SEED);
                 for (int step = 0; step < 4 * STEPS; step++) {
                     writeRandomly(random, step);
-                    store.newest(randomKey(random), KeySpan.ALL);
+                    store.newest(randomKey(random));
                 }
             } finally {
                 over.set(true);
@@ -237,7 +237,7 @@ class BlockStoreTest {
         assertEquals(1400, scan(0, 2000, !reverse, 128));
         assertArrayEquals(key(7), get(1200));
         assertNull(get(1700));
-        assertNull(store.newest(key(1700), KeySpan.ALL));
+        assertNull(store.newest(key(1700)));
         assertEquals(0, accesses);
     }
 
@@ -270,6 +270,16 @@ class BlockStoreTest {
             assertArrayEquals(key(17_000), poll(store.rows(), false));
         }
         assertTrue(accesses < 200, accesses + " accesses");
+    }
+
+    @Test
+    void insertedKeysThatNoReadNeedsTakeNoMemory() {
+        open(false, new BlockMemory(1 << 20));
+        for (int number = 0; number < 10_000; number += 1000) {
+            store.prefetch(key(number), KeySpan.ALL);
+            write(number, number + 1, WriteRecord.put(1, VALUE));
+        }
+        assertEquals(0, store.blockBytes());
     }
 
     @Test

@@ -2,13 +2,10 @@ package org.flotilladb.region.store.blocks;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
 import org.flotilladb.region.store.mvcc.KeySpan;
@@ -30,15 +27,14 @@ final class BlockCache {
     /** About a minute. A block that was not read for so long makes room for large scans. */
     private static final int IDLE_TICKS = 600;
 
-    private static final int SLOTS_PER_TICK = 256;
+    private static final int SLOTS_PER_TICK = 1024;
 
     /** One load replaces so many blocks of single keys at most. */
     private static final int MAX_REPLACED = 256;
 
     private final BlockSettings settings;
     private final FailPoints failPoints;
-    private final ConcurrentSkipListMap<byte[], BlockSlot> byStart =
-            new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final SlotIndex slots = new SlotIndex();
     private final SlotQueue probation = new SlotQueue();
     private final SlotQueue proven = new SlotQueue();
 
@@ -67,24 +63,24 @@ final class BlockCache {
     /** The block that contains a key. */
     @Nullable
     RowBlock at(byte[] key) {
-        Map.Entry<byte[], BlockSlot> entry = byStart.floorEntry(key);
-        RowBlock block = entry == null ? null : entry.getValue().block;
-        if (entry == null || block == null || !block.span.endsAfter(key)) {
+        BlockSlot slot = slots.below(key, true);
+        RowBlock block = slot == null ? null : slot.block;
+        if (slot == null || block == null || !block.span.endsAfter(key)) {
             return null;
         }
-        entry.getValue().use(ticks, loads);
+        slot.use(ticks, loads);
         return block;
     }
 
     /** The block that contains the last keys of a span. */
     @Nullable
     RowBlock atEnd(KeySpan span) {
-        Map.Entry<byte[], BlockSlot> entry = span.end() == null ? byStart.lastEntry() : byStart.lowerEntry(span.end());
-        RowBlock block = entry == null ? null : entry.getValue().block;
-        if (entry == null || block == null || block.span.endsBefore(span)) {
+        BlockSlot slot = slots.below(span.end(), false);
+        RowBlock block = slot == null ? null : slot.block;
+        if (slot == null || block == null || block.span.endsBefore(span)) {
             return null;
         }
-        entry.getValue().use(ticks, loads);
+        slot.use(ticks, loads);
         return block;
     }
 
@@ -93,16 +89,10 @@ final class BlockCache {
      * cheaper to read them again than to seek behind each of them. Never empty.
      */
     KeySpan gap(KeySpan span, boolean reverse) {
-        if (sizeBytes == 0) {
-            return span;
-        }
-        Map<byte[], BlockSlot> next = !reverse
-                ? byStart.tailMap(span.start(), false)
-                : span.end() == null
-                        ? byStart.descendingMap()
-                        : byStart.headMap(span.end(), false).descendingMap();
         int passed = 0;
-        for (BlockSlot slot : next.values()) {
+        for (BlockSlot slot = reverse ? slots.below(span.end(), false) : slots.above(span.start());
+                slot != null;
+                slot = reverse ? slots.below(slot.start(), false) : slots.above(slot.start())) {
             RowBlock block = slot.block;
             if (reverse ? !block.span.endsAfter(span.start()) : !span.endsAfter(block.span.start())) {
                 break;
@@ -197,11 +187,10 @@ final class BlockCache {
         changes.sort(RowChange.BY_KEY);
         remember(changes);
         for (int from = 0, to; from < changes.size(); from = to) {
-            Map.Entry<byte[], BlockSlot> entry =
-                    byStart.floorEntry(changes.get(from).key());
-            to = entry == null ? from : endWithin(changes, from, entry.getValue().block.span);
-            if (entry != null && to > from) {
-                change(entry.getValue(), changes.subList(from, to));
+            BlockSlot slot = slots.below(changes.get(from).key(), true);
+            to = slot == null ? from : endWithin(changes, from, slot.block.span);
+            if (slot != null && to > from) {
+                change(slot, changes.subList(from, to));
             } else {
                 to++;
             }
@@ -210,7 +199,13 @@ final class BlockCache {
     }
 
     private void change(BlockSlot slot, List<RowChange> changes) {
-        List<RowBlock> parts = slot.block.after(changes).split(settings);
+        RowBlock next = slot.block.after(changes);
+        if (next.storedKeys() == 1 && slot.block.liveRows * next.liveRows == 0 && !slot.isUsed) {
+            // Only the commit that inserts or deletes this key has needed it, such as that of an index entry.
+            remove(slot);
+            return;
+        }
+        List<RowBlock> parts = next.split(settings);
         Objects.requireNonNull(slot.queue).sizeBytes += parts.get(0).heapBytes() - slot.block.heapBytes();
         slot.block = parts.get(0);
         parts.subList(1, parts.size()).forEach(this::insert);
@@ -239,14 +234,10 @@ final class BlockCache {
     }
 
     private void removeOverlapping(KeySpan span) {
-        Map.Entry<byte[], BlockSlot> before = byStart.lowerEntry(span.start());
-        if (before != null && before.getValue().block.span.endsAfter(span.start())) {
-            remove(before.getValue());
-        }
-        for (Map.Entry<byte[], BlockSlot> next = byStart.ceilingEntry(span.start());
-                next != null && span.endsAfter(next.getKey());
-                next = byStart.higherEntry(next.getKey())) {
-            remove(next.getValue());
+        for (BlockSlot slot = slots.below(span.end(), false);
+                slot != null && slot.block.span.endsAfter(span.start());
+                slot = slots.below(slot.start(), false)) {
+            remove(slot);
         }
     }
 
@@ -254,11 +245,11 @@ final class BlockCache {
         BlockSlot slot = new BlockSlot(block, ticks, loads);
         // To load a merged block again takes much longer than its size suggests.
         (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
-        byStart.put(block.span.start(), slot);
+        slots.add(slot);
     }
 
     private void remove(BlockSlot slot) {
-        byStart.remove(slot.block.span.start());
+        slots.remove(slot);
         Objects.requireNonNull(slot.queue).remove(slot);
     }
 

@@ -35,6 +35,11 @@ final class BlockSlot {
         this.usedTick = tick;
     }
 
+    /** The same for all blocks of this slot. */
+    byte[] start() {
+        return block.span.start();
+    }
+
     /** Writes only what changes, so that the readers of one block do not slow each other down. */
     void use(int tick, int load) {
         if ((!isUsed || usedTick != tick)

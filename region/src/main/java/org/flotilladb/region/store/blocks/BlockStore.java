@@ -49,12 +49,13 @@ public final class BlockStore implements KvStore {
 
     /**
      * Like {@link MvccCommands#newest}, but the version may be one that garbage collection has removed. For the writing
-     * thread.
-     *
-     * @param region the keys that may be read with this one
+     * thread. It loads no block: the keys of a large commit would only displace others.
      */
-    public @Nullable Pair newest(byte[] key, KeySpan region) {
-        RowBlock block = blockOf(key, region, stored, visibleBatch);
+    public @Nullable Pair newest(byte[] key) {
+        RowBlock block = cache.at(key);
+        if (block == null) {
+            return MvccCommands.newest(stored, key);
+        }
         int at = block.find(key);
         BlockRow row = at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
         if (row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
@@ -69,7 +70,11 @@ public final class BlockStore implements KvStore {
         return version;
     }
 
-    /** Loads a key, so that {@link #newest} need not wait for the disk. */
+    /**
+     * Loads a key, so that {@link #newest} need not wait for the disk.
+     *
+     * @param region the keys that may be read with this one
+     */
     public void prefetch(byte[] key, KeySpan region) {
         blockOf(key, region, stored, visibleBatch);
     }

@@ -144,9 +144,7 @@ public final class CommandReader implements KvReader {
             return null;
         }
         if (family == KvStore.Family.WRITE && MvccKeys.prefixLength(key) == key.length) {
-            return data.isInMemory()
-                    ? data.first(family, key, end)
-                    : data.newest(MvccKeys.userKey(key, key.length), keys);
+            return data.isInMemory() ? data.first(family, key, end) : data.newest(MvccKeys.userKey(key, key.length));
         }
         return data.first(family, key, end);
     }

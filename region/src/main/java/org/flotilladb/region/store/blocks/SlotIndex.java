@@ -1,0 +1,166 @@
+package org.flotilladb.region.store.blocks;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The slots of a {@link BlockCache} by the start of their blocks: a B+ tree whose changes copy one path. A lookup has a
+ * tenth of the cache misses of a skip list. One thread at a time changes the index, and any thread reads it.
+ */
+final class SlotIndex {
+    private static final int MAX_ITEMS = 32;
+    private static final Node EMPTY = new Node(new byte[0][], new Object[0], BlockRow.NONE, new long[0]);
+
+    private volatile Node root = EMPTY;
+
+    /** Immutable. Nodes that become small are not joined. */
+    private static final class Node {
+        /** The first key of each item. */
+        final byte[][] keys;
+
+        /** Slots or nodes. */
+        final Object[] items;
+
+        /** What all keys start with, and the next eight bytes of each. */
+        final byte[] prefix;
+
+        final long[] heads;
+
+        Node(byte[][] keys, Object[] items, byte[] prefix, long[] heads) {
+            this.keys = keys;
+            this.items = items;
+            this.prefix = prefix;
+            this.heads = heads;
+        }
+
+        static Node of(byte[][] keys, Object[] items) {
+            byte[] prefix = Arrays.copyOf(keys[0], prefixLength(keys));
+            long[] heads = new long[keys.length];
+            Arrays.setAll(heads, i -> head(keys[i], prefix.length));
+            return new Node(keys, items, prefix, heads);
+        }
+
+        private static int prefixLength(byte[][] keys) {
+            return Math.max(0, Arrays.mismatch(keys[0], keys[keys.length - 1]));
+        }
+
+        private static long head(byte[] key, int from) {
+            long head = 0;
+            for (int i = from; i < from + Long.BYTES; i++) {
+                head = head << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
+            }
+            return head ^ Long.MIN_VALUE;
+        }
+
+        /** The number of keys below a key, or at or below it. Null is above all keys. */
+        int countBelow(byte @Nullable [] key, boolean orEqual) {
+            if (key == null) {
+                return heads.length;
+            }
+            for (int i = 0; i < prefix.length; i++) {
+                if (i == key.length || key[i] != prefix[i]) {
+                    return i == key.length || Byte.compareUnsigned(key[i], prefix[i]) < 0 ? 0 : heads.length;
+                }
+            }
+            long head = head(key, prefix.length);
+            int low = 0;
+            int high = heads.length;
+            while (low < high) {
+                int middle = (low + high) >>> 1;
+                int order = heads[middle] != head
+                        ? Long.compare(heads[middle], head)
+                        : Arrays.compareUnsigned(keys[middle], key);
+                if (order < 0 || (orEqual && order == 0)) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low;
+        }
+
+        /** Replaces some items. Returns no node if none is left, and two if they are too many. */
+        Node[] splice(int at, int removed, Object[] added) {
+            int count = items.length - removed + added.length;
+            if (count == 0) {
+                return new Node[0];
+            }
+            int tail = items.length - at - removed;
+            byte[][] nextKeys = Arrays.copyOf(keys, count);
+            Object[] nextItems = Arrays.copyOf(items, count);
+            long[] nextHeads = Arrays.copyOf(heads, count);
+            System.arraycopy(keys, at + removed, nextKeys, count - tail, tail);
+            System.arraycopy(items, at + removed, nextItems, count - tail, tail);
+            System.arraycopy(heads, at + removed, nextHeads, count - tail, tail);
+            for (int i = 0; i < added.length; i++) {
+                nextKeys[at + i] = added[i] instanceof Node node ? node.keys[0] : ((BlockSlot) added[i]).start();
+                nextItems[at + i] = added[i];
+                nextHeads[at + i] = head(nextKeys[at + i], prefix.length);
+            }
+            if (count > MAX_ITEMS) {
+                return new Node[] {part(nextKeys, nextItems, 0, count / 2), part(nextKeys, nextItems, count / 2, count)
+                };
+            }
+            boolean keepsPrefix = count > added.length && prefixLength(nextKeys) == prefix.length;
+            return new Node[] {keepsPrefix ? new Node(nextKeys, nextItems, prefix, nextHeads) : of(nextKeys, nextItems)
+            };
+        }
+
+        private static Node part(byte[][] keys, Object[] items, int from, int to) {
+            return of(Arrays.copyOfRange(keys, from, to), Arrays.copyOfRange(items, from, to));
+        }
+    }
+
+    /** The last slot that starts below a key, or at it. Null is above all keys. */
+    @Nullable
+    BlockSlot below(byte @Nullable [] key, boolean orEqual) {
+        Object item = root;
+        while (item instanceof Node node) {
+            int count = node.countBelow(key, orEqual);
+            item = count == 0 ? null : node.items[count - 1];
+        }
+        return (BlockSlot) item;
+    }
+
+    /** The first slot that starts above a key. */
+    @Nullable
+    BlockSlot above(byte[] key) {
+        Object next = null;
+        for (Object item = root; item instanceof Node node; ) {
+            int count = node.countBelow(key, true);
+            next = count < node.items.length ? node.items[count] : next;
+            item = count == 0 ? null : node.items[count - 1];
+        }
+        while (next instanceof Node node) {
+            next = node.items[0];
+        }
+        return (BlockSlot) next;
+    }
+
+    /** No other slot may have the same start. */
+    void add(BlockSlot slot) {
+        setRoot(change(root, slot, true));
+    }
+
+    /** The index must contain the slot. */
+    void remove(BlockSlot slot) {
+        setRoot(change(root, slot, false));
+    }
+
+    private static Node[] change(Node node, BlockSlot slot, boolean adds) {
+        int count = node.countBelow(slot.start(), true);
+        int at = Math.max(0, count - 1);
+        if (node != EMPTY && node.items[at] instanceof Node child) {
+            return node.splice(at, 1, change(child, slot, adds));
+        }
+        return adds ? node.splice(count, 0, new Object[] {slot}) : node.splice(at, 1, EMPTY.items);
+    }
+
+    private void setRoot(Node[] nodes) {
+        Node top = nodes.length == 0 ? EMPTY : nodes.length == 1 ? nodes[0] : EMPTY.splice(0, 0, nodes)[0];
+        while (top.items.length == 1 && top.items[0] instanceof Node only) {
+            top = only;
+        }
+        root = top;
+    }
+}
