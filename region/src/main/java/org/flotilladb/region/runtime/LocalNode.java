@@ -45,8 +45,8 @@ public interface LocalNode extends LocalReads {
      * Opens the newest rows for one statement. They have an {@link NewestRows#obstacle} at once if the Region of the key
      * cannot be read. A replica without a lease requests one, so that later calls succeed.
      *
-     * @param steady whether the statement may read many rows. It then takes a storage snapshot immediately, and first waits
-     *     for all entries in the log of its first Region, because it cannot wait later
+     * @param steady whether the statement may read many rows. It then first waits for all entries in the log of its
+     *     first Region, because it cannot wait later
      * @param session null if the session never allows old rows
      */
     NewestRows newest(byte[] key, boolean steady, StaleReads session);

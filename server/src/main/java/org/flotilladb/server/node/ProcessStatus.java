@@ -43,6 +43,7 @@ public final class ProcessStatus {
                 .setLeaseHolderWaitMs(store.counters().leaseHolderWaitMs())
                 .setTransactionsWaiting(store.counters().waiting())
                 .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())
+                .setRowBlocksBytes(store.blockBytes())
                 .setVersion(DriverVersion.VERSION)
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();

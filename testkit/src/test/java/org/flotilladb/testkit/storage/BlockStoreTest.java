@@ -313,6 +313,18 @@ class BlockStoreTest {
     }
 
     @Test
+    void keyThatIsReadAgainIsLoadedWithoutRoom() {
+        open(false, new BlockMemory(50 << 10));
+        write(0, 2000, WriteRecord.put(1, VALUE));
+        IntStream.range(0, 1000).forEach(number -> store.prefetch(key(number), KeySpan.ALL));
+        get(1500);
+        get(1500);
+        accesses = 0;
+        assertArrayEquals(VALUE, get(1500));
+        assertEquals(0, accesses);
+    }
+
+    @Test
     void idleBlocksMakeRoomForAnotherTable() {
         open(false, new BlockMemory(200 << 10));
         write(0, 4000, WriteRecord.put(1, VALUE));

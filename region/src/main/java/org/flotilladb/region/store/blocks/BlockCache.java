@@ -32,6 +32,8 @@ final class BlockCache {
     /** One load replaces so many blocks of single keys at most. */
     private static final int MAX_REPLACED = 256;
 
+    private static final int MISSED_KEYS_BITS = 14;
+
     private final BlockSettings settings;
     private final FailPoints failPoints;
     private final SlotIndex slots = new SlotIndex();
@@ -46,6 +48,9 @@ final class BlockCache {
 
     /** Whether a reader has ever offered a block. Until then writes cost nothing. */
     private boolean isInUse;
+
+    /** The hashes of keys that were missing while there was no room. Races only change which keys are loaded. */
+    private int @Nullable [] missedKeys;
 
     private boolean closed;
     private volatile long sizeBytes;
@@ -115,6 +120,24 @@ final class BlockCache {
             lacksRoom = true;
         }
         return hasRoom;
+    }
+
+    /** Notes that a key is missing. Returns whether it was missing a short time before, and so is worth an eviction. */
+    boolean missesAgain(byte[] key) {
+        int[] hashes = missedKeys;
+        if (hashes == null) {
+            hashes = new int[1 << MISSED_KEYS_BITS];
+            missedKeys = hashes;
+        }
+        // FNV-1a. Arrays.hashCode has few values for keys that differ in their last bytes.
+        int hash = 0x811c9dc5;
+        for (byte each : key) {
+            hash = (hash ^ (each & 0xff)) * 0x01000193;
+        }
+        int at = hash * 0x9e3779b9 >>> (Integer.SIZE - MISSED_KEYS_BITS);
+        boolean isKnown = hashes[at] == hash;
+        hashes[at] = hash;
+        return isKnown;
     }
 
     long sizeBytes() {

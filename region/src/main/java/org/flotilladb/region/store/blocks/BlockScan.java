@@ -20,8 +20,8 @@ final class BlockScan {
     /** Each load of a page has twice the keys of the one before, up to so many blocks. */
     private static final int MAX_GROWN_LOAD_BLOCKS = 16;
 
-    /** A data store in memory needs blocks only to skip so many blocks of deleted keys. */
-    private static final int MAX_DELETED_BLOCKS_OF_MEMORY = 2;
+    /** A scan that needs no blocks for its rows loads them after so many blocks of deleted keys. */
+    private static final int MAX_DELETED_BLOCKS = 2;
 
     /** For more rows of one block, a scan of the storage snapshot is cheaper than a seek for each. */
     private static final int MAX_SEEKS = 3;
@@ -46,7 +46,7 @@ final class BlockScan {
     private byte @Nullable [] resumeKey;
     private @Nullable LockInfo locked;
 
-    private boolean loads;
+    private boolean hasMetDeleted;
     private int lastLoadKeys;
 
     /** The blocks with few live rows that the scan has passed, in its order. */
@@ -63,7 +63,6 @@ final class BlockScan {
         this.maxBytes = maxBytes;
         this.readTs = readTs;
         this.bypass = bypass;
-        this.loads = !snapshot.store.isInMemory();
     }
 
     Page run() {
@@ -71,7 +70,7 @@ final class BlockScan {
             RowBlock block = reverse ? cache.atEnd(rest) : cache.at(rest.start());
             if (block != null) {
                 read(block, rest);
-            } else if (loads) {
+            } else if (loads()) {
                 load(cache.gap(rest, reverse));
             } else {
                 readWithoutBlocks(cache.gap(rest, reverse));
@@ -81,12 +80,21 @@ final class BlockScan {
         return new Page(rows, resumeKey, locked);
     }
 
+    /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */
+    private boolean loads() {
+        return hasMetDeleted || (!snapshot.store.isInMemory() && (reverse || keeps(limit)));
+    }
+
+    private boolean keeps(int loadedKeys) {
+        return loadedKeys <= MAX_SMALL_LOAD_BLOCKS * settings.rows() || cache.hasRoom();
+    }
+
     private void load(KeySpan gap) {
         int grownKeys = Math.min(2 * lastLoadKeys, MAX_GROWN_LOAD_BLOCKS * settings.rows());
         lastLoadKeys =
                 Math.max(Math.max(settings.rows(), grownKeys), Math.min(limit - rows.size(), MvccReader.MAX_KEYS));
         RowBlock loaded = BlockLoader.load(snapshot.stored, snapshot.batch, gap, reverse, lastLoadKeys);
-        boolean isKept = lastLoadKeys <= MAX_SMALL_LOAD_BLOCKS * settings.rows() || cache.hasRoom();
+        boolean isKept = keeps(lastLoadKeys);
         List<RowBlock> blocks =
                 isKept || loaded.liveRows < loaded.size() / 2 ? loaded.split(settings) : List.of(loaded);
         if (isKept) {
@@ -98,9 +106,9 @@ final class BlockScan {
     }
 
     private void readWithoutBlocks(KeySpan gap) {
-        Page page = scanStored(gap, MAX_DELETED_BLOCKS_OF_MEMORY * settings.rows());
-        loads = page.rows().isEmpty() && page.resumeKey() != null && page.locked() == null;
-        if (!loads) {
+        Page page = scanStored(gap, MAX_DELETED_BLOCKS * settings.rows());
+        hasMetDeleted = page.rows().isEmpty() && page.resumeKey() != null && page.locked() == null;
+        if (!hasMetDeleted) {
             take(page, gap);
         }
     }

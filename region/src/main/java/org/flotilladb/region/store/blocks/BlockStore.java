@@ -76,15 +76,21 @@ public final class BlockStore implements KvStore {
      * @param region the keys that may be read with this one
      */
     public void prefetch(byte[] key, KeySpan region) {
-        blockOf(key, region, stored, visibleBatch);
+        if (cache.at(key) == null) {
+            load(key, region, stored, visibleBatch);
+        }
     }
 
-    /** Finds or loads the block of a key. While there is room, the keys that differ only in their last bits come with it. */
+    /** Finds or loads the block of a key. Null for a key that is not worth an eviction. */
+    @Nullable
     RowBlock blockOf(byte[] key, KeySpan region, KvReader rows, long batch) {
         RowBlock block = cache.at(key);
-        if (block != null) {
-            return block;
-        }
+        return block == null && (cache.hasRoom() || cache.missesAgain(key)) ? load(key, region, rows, batch) : block;
+    }
+
+    /** While there is room, the keys that differ only in their last bits come with a key. */
+    private RowBlock load(byte[] key, KeySpan region, KvReader rows, long batch) {
+        RowBlock block = null;
         if (key.length > 0 && cache.hasRoom()) {
             KeySpan near = neighbors(key).within(region);
             KeySpan after = cache.gap(new KeySpan(key, near.end()), false);

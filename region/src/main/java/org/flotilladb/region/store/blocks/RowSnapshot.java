@@ -39,8 +39,8 @@ public final class RowSnapshot implements AutoCloseable {
         }
         RowBlock block = last != null && last.span.contains(key) ? last : store.blockOf(key, region, stored, batch);
         last = block;
-        int row = block.find(key);
-        if (!serves(block, readTs) || (row >= 0 && !isCurrent(block, row, readTs))) {
+        int row = block == null ? -1 : block.find(key);
+        if (block == null || !serves(block, readTs) || (row >= 0 && !isCurrent(block, row, readTs))) {
             return MvccReader.get(stored, key, readTs, bypass);
         }
         Read read = row >= 0 && block.hasValue(row) ? new Read(value(block, row, key), null) : Read.ABSENT;
