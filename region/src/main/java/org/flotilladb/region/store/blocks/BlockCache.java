@@ -266,9 +266,10 @@ final class BlockCache {
 
     private void insert(RowBlock block) {
         BlockSlot slot = new BlockSlot(block, ticks, loads);
+        // First, because a reader may run out of heap here, and the Store continues then.
+        slots.add(slot);
         // To load a merged block again takes much longer than its size suggests.
         (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
-        slots.add(slot);
     }
 
     private void remove(BlockSlot slot) {

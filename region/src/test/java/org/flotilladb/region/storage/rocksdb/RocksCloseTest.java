@@ -1,5 +1,6 @@
 package org.flotilladb.region.storage.rocksdb;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -41,6 +42,23 @@ class RocksCloseTest {
         assertThrows(StorageException.class, () -> store.write(batch));
         assertThrows(StorageException.class, store::sync);
         assertThrows(StorageException.class, () -> store.approximateSizeBytes(null, null));
+    }
+
+    @Test
+    void snapshotOutlastsAnotherOneOfTheSameMomentThatIsClosedTwice(@TempDir Path folder) {
+        try (RocksKvStore store = new RocksKvStore(folder, 1 << 20);
+                KvSnapshot kept = store.snapshot()) {
+            KvSnapshot other = store.snapshot();
+            other.close();
+            other.close();
+            KvBatch batch = store.batch();
+            batch.put(Family.DEFAULT, KEY, KEY);
+            store.write(batch);
+            assertNull(kept.get(Family.DEFAULT, KEY));
+            try (KvSnapshot later = store.snapshot()) {
+                assertEquals(KEY.length, later.get(Family.DEFAULT, KEY).length);
+            }
+        }
     }
 
     @Test
