@@ -36,8 +36,11 @@ public final class ClusterVersion {
     /** Requests for a safe point and for the compaction of a Store. */
     public static final int COMPACTION = 3;
 
+    /** Programs with LIKE or an order, and programs for index entries. */
+    public static final int INDEX_PROGRAMS = 4;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 3;
+    public static final int HIGHEST = 4;
 
     private ClusterVersion() {}
 }

@@ -23,6 +23,7 @@ final class IndexRowsCursor implements ReferenceCursor {
     private final PushdownReads reads;
     private final byte[] end;
     private final byte[] rowPrefix;
+    private final int limitHint;
     private final TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
     /** The start of the next page; null at the end. */
     private byte[] from;
@@ -30,7 +31,9 @@ final class IndexRowsCursor implements ReferenceCursor {
     private Iterator<Pair> entries = Collections.emptyIterator();
     private Pair entry;
 
-    IndexRowsCursor(Transaction transaction, PushdownReads reads, byte[] start, byte[] end, byte[] rowPrefix) {
+    IndexRowsCursor(
+            Transaction transaction, PushdownReads reads, byte[] start, byte[] end, byte[] rowPrefix, int limitHint) {
+        this.limitHint = Math.min(limitHint, PAGE_ENTRIES);
         this.transaction = transaction;
         this.reads = reads;
         this.from = start;
@@ -51,8 +54,8 @@ final class IndexRowsCursor implements ReferenceCursor {
     }
 
     private void fetchPage() {
-        int limit = entry == null ? FIRST_PAGE_ENTRIES : PAGE_ENTRIES;
-        int maxRows = entry == null ? FIRST_PAGE_ROWS : PAGE_ENTRIES;
+        int limit = entry != null ? PAGE_ENTRIES : limitHint > 0 ? limitHint : FIRST_PAGE_ENTRIES;
+        int maxRows = entry != null || limitHint > 0 ? limit : FIRST_PAGE_ROWS;
         PushdownPage content =
                 BlockingCalls.await(reads.scanWithReferenced(from, end, limit, MAX_PAGE_BYTES, rowPrefix, maxRows));
         byte[] resumeKey = content.page().resumeKey();

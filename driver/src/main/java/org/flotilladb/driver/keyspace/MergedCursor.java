@@ -25,6 +25,7 @@ final class MergedCursor implements KeyCursor {
     private final Transaction transaction;
     private final long readTs;
     private final boolean reverse;
+    private final int firstRows;
     /** The position at the next row that the transaction has written; null if there is none. */
     private BufferCursor own;
 
@@ -53,7 +54,7 @@ final class MergedCursor implements KeyCursor {
         this.start = start;
         this.end = end;
         this.reverse = reverse;
-        int firstRows = transaction.client().hasLocalNode() ? FIRST_PAGE_ROWS : FIRST_REMOTE_PAGE_ROWS;
+        this.firstRows = transaction.client().hasLocalNode() ? FIRST_PAGE_ROWS : FIRST_REMOTE_PAGE_ROWS;
         this.pageRows = limitHint > 0 ? Math.min(limitHint, MAX_PAGE_ROWS) : firstRows;
         this.own = own(transaction.buffer(), start, end, reverse, savepoint);
     }
@@ -93,6 +94,25 @@ final class MergedCursor implements KeyCursor {
         }
     }
 
+    @Override
+    public boolean nextFrom(byte[] from) {
+        while (own != null && Arrays.compareUnsigned(own.key(), from) < 0) {
+            own = own.next() ? own : null;
+        }
+        boolean usedOneRow = pageAt <= 1;
+        while (pageAt < page.size() && Arrays.compareUnsigned(page.get(pageAt).key(), from) < 0) {
+            pageAt++;
+        }
+        if (pageAt == page.size() && !ended && Arrays.compareUnsigned(start, from) < 0) {
+            start = from;
+            ended = end != null && Arrays.compareUnsigned(from, end) >= 0;
+            ahead = null;
+            // A larger page would be skipped as well.
+            pageRows = usedOneRow ? firstRows : pageRows;
+        }
+        return next();
+    }
+
     private int compare(byte[] a, byte[] b) {
         int order = Arrays.compareUnsigned(a, b);
         return reverse ? -order : order;
@@ -112,7 +132,7 @@ final class MergedCursor implements KeyCursor {
             }
             page = next.rows();
             pageAt = 0;
-            pageRows = Math.min(MAX_PAGE_ROWS, pageRows * 4);
+            pageRows = Math.min(MAX_PAGE_ROWS, Math.max(firstRows, pageRows * 4));
             if (next.resumeKey() == null) {
                 ended = true;
             } else if (reverse) {

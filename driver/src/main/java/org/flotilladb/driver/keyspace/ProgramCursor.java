@@ -19,7 +19,7 @@ final class ProgramCursor implements ResultCursor {
     private static final int FIRST_REQUEST_ROWS = 128;
     private static final int MAX_REQUEST_ROWS = 16_384;
     private static final int MAX_PAGE_BYTES = 1 << 20;
-    private static final int MAX_PARALLEL_REGIONS = 8;
+    private static final int MAX_PARALLEL_REGIONS = 32;
     /** A Region receives no request while its unused responses have this size. */
     private static final int MAX_UNUSED_BYTES = 256 << 10;
 
@@ -55,13 +55,13 @@ final class ProgramCursor implements ResultCursor {
     private Pair row;
     private byte[] result;
 
-    /** @param readsAll false if the caller may need only the first rows; requests then start small and grow */
-    ProgramCursor(PushdownReads reads, byte[] program, byte[] start, byte[] end, boolean readsAll) {
+    /** @param limitHint the rows of the first request, or 0; later requests grow */
+    ProgramCursor(PushdownReads reads, byte[] program, byte[] start, byte[] end, int limitHint) {
         this.reads = reads;
         this.program = program;
         this.unassigned = start;
         this.end = end;
-        this.requestRows = readsAll ? MAX_REQUEST_ROWS : FIRST_REQUEST_ROWS;
+        this.requestRows = limitHint > 0 ? Math.min(limitHint, MAX_REQUEST_ROWS) : FIRST_REQUEST_ROWS;
     }
 
     @Override

@@ -10,6 +10,7 @@ import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
@@ -174,16 +175,21 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
-    public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, boolean readsAll) {
-        return new ProgramCursor(new PushdownReads(transaction, readTimestamp()), program, start, end, readsAll);
+    public int programFormat() {
+        return transaction.client().placement().clusterVersion() >= ClusterVersion.INDEX_PROGRAMS ? 3 : 1;
     }
 
     @Override
-    public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix) {
+    public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
+        return new ProgramCursor(new PushdownReads(transaction, readTimestamp()), program, start, end, limitHint);
+    }
+
+    @Override
+    public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix, int limitHint) {
         return canEvaluate(start, end)
                 ? new IndexRowsCursor(
-                        transaction, new PushdownReads(transaction, readTimestamp()), start, end, keyPrefix)
-                : scan(start, end, false, 0);
+                        transaction, new PushdownReads(transaction, readTimestamp()), start, end, keyPrefix, limitHint)
+                : scan(start, end, false, limitHint);
     }
 
     @Override

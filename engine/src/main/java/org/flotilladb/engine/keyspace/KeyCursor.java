@@ -1,9 +1,21 @@
 package org.flotilladb.engine.keyspace;
 
+import java.util.Arrays;
+
 /** A cursor over the rows of a scan. Starts before the first row. */
 public interface KeyCursor {
     /** Moves to the next row. Returns false at the end. */
     boolean next();
+
+    /** Moves to the next row whose key is not below the given one, for an ascending scan. The rows in between may stay unread. */
+    default boolean nextFrom(byte[] key) {
+        while (next()) {
+            if (Arrays.compareUnsigned(key(), key) >= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
 
     /** The key of the current row. */
     byte[] key();

@@ -110,13 +110,18 @@ public interface KeyTransaction {
         return false;
     }
 
+    /** The newest format of programs that all nodes know. */
+    default int programFormat() {
+        return 1;
+    }
+
     /**
      * Like an ascending {@link #scan}, but the nodes that store the rows pass them to a {@link RowEvaluator} and return its results.
      * Requires {@link #canEvaluate}.
      *
-     * @param readsAll whether the caller will read to the end
+     * @param limitHint how many rows the program must probably see; 0 if that is unknown
      */
-    default ResultCursor evaluate(byte[] start, byte[] end, byte[] program, boolean readsAll) {
+    default ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
         throw new UnsupportedOperationException("this key space runs no programs");
     }
 
@@ -124,8 +129,8 @@ public interface KeyTransaction {
      * An ascending {@link #scan} of keys whose values, appended to a prefix, are other keys. The result is a {@link ReferenceCursor} if
      * the nodes may return the values of those keys with the scan.
      */
-    default KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix) {
-        return scan(start, end, false, 0);
+    default KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix, int limitHint) {
+        return scan(start, end, false, limitHint);
     }
 
     /** Buffers a write, regardless of the present value. */

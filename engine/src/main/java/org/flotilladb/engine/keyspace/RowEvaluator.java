@@ -5,6 +5,16 @@ public interface RowEvaluator {
     /** Takes the next row. Returns false if the result is full; the following rows then need a new run. */
     boolean add(byte[] key, byte[] value);
 
+    /** A key below which the program needs no further rows, or null. */
+    default byte[] nextKey() {
+        return null;
+    }
+
+    /** How many rows the program will probably take before it jumps to a {@link #nextKey}. */
+    default int pageRows() {
+        return Integer.MAX_VALUE;
+    }
+
     /** The encoded result for the rows so far. */
     byte[] result();
 }

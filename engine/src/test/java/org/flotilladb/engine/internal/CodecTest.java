@@ -13,6 +13,7 @@ import java.time.zone.ZoneOffsetTransition;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.codec.DataTypes;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.KeyCodec.Rounding;
@@ -65,6 +66,29 @@ class CodecTest {
     void keysHaveTheOrderOfTheirValues(int valueType) {
         System.out.println(DataType.getDataType(valueType).type + ": seed " + SEED + ", " + PAIRS + " pairs");
         checkOrder(RandomValues.columnType(valueType), CompareMode.getInstance(null, 0), PAIRS);
+    }
+
+    @ParameterizedTest
+    @MethodSource("keyTypes")
+    void entryHasTheValueOfItsRowOrNone(int valueType) {
+        TypeInfo type = RandomValues.columnType(valueType);
+        for (int sort : new int[] {SortOrder.ASCENDING, SortOrder.DESCENDING}) {
+            KeyCodec codec = new KeyCodec(
+                    new IndexColumn[] {column("A", type, sort), column("B", TypeInfo.TYPE_INTEGER, sort)},
+                    CompareMode.getInstance(null, 0));
+            EntryLayout layout = codec.layout(0, new int[] {0, 1}, 2);
+            for (int i = 0; i < 100; i++) {
+                Value[] row = {nullable(type), nullable(TypeInfo.TYPE_INTEGER)};
+                byte[] key = key(codec, row);
+                Value exact = layout.read(key, null, 0, EntryLayout.Fidelity.EXACT, session);
+                Value equal = layout.read(key, null, 0, EntryLayout.Fidelity.EQUAL, session);
+                assertEquals(layout.fidelity(0) == EntryLayout.Fidelity.EXACT || exact != null ? row[0] : null, exact);
+                assertEquals(0, equal == null ? 0 : session.compare(row[0], equal), row[0]::getTraceSQL);
+                assertEquals(
+                        layout.position(1) < 0 ? null : row[1],
+                        layout.read(key, null, 1, EntryLayout.Fidelity.EXACT, session));
+            }
+        }
     }
 
     static IntStream types() {

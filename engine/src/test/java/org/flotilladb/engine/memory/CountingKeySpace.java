@@ -17,6 +17,10 @@ public final class CountingKeySpace implements KeySpace {
     private final KeySpace counted;
     private final Map<String, Integer> counts = new TreeMap<>();
 
+    /** Background jobs read on other threads. */
+    @SuppressWarnings("ThreadLocalUsage")
+    private final ThreadLocal<int[]> keyCounts = ThreadLocal.withInitial(() -> new int[2]);
+
     public CountingKeySpace(KeySpace counted) {
         this.counted = counted;
     }
@@ -30,6 +34,45 @@ public final class CountingKeySpace implements KeySpace {
         Map<String, Integer> taken = new TreeMap<>(counts);
         counts.clear();
         return taken;
+    }
+
+    /** @param scanned the positions at which cursors have stood, without those that {@link KeyCursor#nextFrom} has skipped */
+    public record Keys(int scanned, int fetched) {}
+
+    /** The keys that this thread has read since its last call. */
+    public Keys takeKeys() {
+        int[] taken = keyCounts.get();
+        keyCounts.remove();
+        return new Keys(taken[0], taken[1]);
+    }
+
+    private KeyCursor counting(KeyCursor keys) {
+        return new KeyCursor() {
+            private boolean counted(boolean found) {
+                keyCounts.get()[0] += found ? 1 : 0;
+                return found;
+            }
+
+            @Override
+            public boolean next() {
+                return counted(keys.next());
+            }
+
+            @Override
+            public boolean nextFrom(byte[] key) {
+                return counted(keys.nextFrom(key));
+            }
+
+            @Override
+            public byte[] key() {
+                return keys.key();
+            }
+
+            @Override
+            public byte[] value() {
+                return keys.value();
+            }
+        };
     }
 
     @Override
@@ -109,6 +152,7 @@ public final class CountingKeySpace implements KeySpace {
             if (!transaction.buffers(key)) {
                 count("get");
             }
+            keyCounts.get()[1] += key[0] == 't' ? 1 : 0;
             return timed().get(key);
         }
 
@@ -117,6 +161,7 @@ public final class CountingKeySpace implements KeySpace {
             if (!keys.stream().allMatch(transaction::buffers)) {
                 count("batch get");
             }
+            keyCounts.get()[1] += keys.size();
             return timed().getAll(keys, mark);
         }
 
@@ -144,7 +189,7 @@ public final class CountingKeySpace implements KeySpace {
         @Override
         public KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark) {
             count("scan");
-            return timed().scan(start, end, reverse, limitHint, mark);
+            return counting(timed().scan(start, end, reverse, limitHint, mark));
         }
 
         @Override

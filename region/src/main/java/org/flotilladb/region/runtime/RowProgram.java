@@ -8,6 +8,16 @@ public interface RowProgram {
     /** Takes the next visible row, in ascending key order. Returns false if the result is full and the request must end. */
     boolean add(byte[] key, byte[] value);
 
+    /** A key below which the program needs no further rows, or null. */
+    default byte[] nextKey() {
+        return null;
+    }
+
+    /** How many rows the program will probably take before it jumps to a {@link #nextKey}. At least 1. */
+    default int pageRows() {
+        return Integer.MAX_VALUE;
+    }
+
     byte[] result();
 
     /** Creates a program from the bytes of a request. Thread-safe. */

@@ -589,7 +589,8 @@ class EmbeddedStoreTest {
             for (int i = 0; i < 40; i++) {
                 put(db, "k" + i, 100_000);
             }
-            // A hibernated group keeps 1 MB of the 4 MB, and up to twice as much if it has also hibernated during the load.
+            // A hibernated group keeps 1 MB of the 4 MB, and up to twice as much if it has also hibernated during the
+            // load.
             long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
             while (logEntries(db.logs) > 25) {
                 assertTrue(System.nanoTime() < deadlineNs, logEntries(db.logs) + " entries");

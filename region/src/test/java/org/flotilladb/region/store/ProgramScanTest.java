@@ -57,6 +57,43 @@ class ProgramScanTest {
         }
     }
 
+    /** Counts the rows that it sees, and wants every thousandth. */
+    private static final class JumpOverRows implements RowProgram {
+        private int count;
+        private int last;
+
+        @Override
+        public boolean add(byte[] key, byte[] value) {
+            count++;
+            last = ByteBuffer.wrap(key).getInt();
+            return true;
+        }
+
+        @Override
+        public byte[] nextKey() {
+            return last < 2000 ? number(last + 1000) : END;
+        }
+
+        @Override
+        public int pageRows() {
+            return 1;
+        }
+
+        @Override
+        public byte[] result() {
+            return number(count);
+        }
+    }
+
+    @Test
+    void scanJumpsToTheKeysThatItsProgramWants() throws Exception {
+        try (EmbeddedStore db = open(SETTINGS.withRowPrograms(program -> new JumpOverRows()), 2500)) {
+            PushdownPage page = evaluate(db, 0, number(0));
+            assertArrayEquals(number(3), page.result());
+            assertNull(page.page().resumeKey());
+        }
+    }
+
     private static byte[] number(int number) {
         return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }

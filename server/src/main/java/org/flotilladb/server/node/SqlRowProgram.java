@@ -22,6 +22,16 @@ record SqlRowProgram(RowEvaluator evaluator) implements RowProgram {
     }
 
     @Override
+    public byte[] nextKey() {
+        return evaluator.nextKey();
+    }
+
+    @Override
+    public int pageRows() {
+        return evaluator.pageRows();
+    }
+
+    @Override
     public byte[] result() {
         return evaluator.result();
     }

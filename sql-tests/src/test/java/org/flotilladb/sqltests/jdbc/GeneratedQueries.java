@@ -16,8 +16,21 @@ final class GeneratedQueries {
                     + " d DOUBLE PRECISION, r REAL, f BOOLEAN, s VARCHAR(9), c CHAR(3), x VARCHAR_IGNORECASE(9), dt DATE, ts TIMESTAMP,"
                     + " e ENUM('z', 'a'), a INT ARRAY, z INT)";
 
+    /** With each kind of key that loses information, and each that does not. */
+    static final List<String> INDEXES = List.of(
+            "g DESC, f",
+            "k, s DESC, i",
+            "n, k",
+            "s, x, dt",
+            "ts DESC, d DESC, r",
+            "e, c, b",
+            "dt, n DESC",
+            "a, g",
+            "x",
+            "i NULLS LAST");
+
     private static final String[] TEXTS = {
-        "''", "'a'", "'A'", "'a '", "'b'", "'B'", "'ä'", "'ab'", "U&'\\+01F600'", "U&'\\FFFD'"
+        "''", "'a'", "'A'", "'a '", "'b'", "'B'", "'ä'", "'ab'", "U&'\\+01F600'", "U&'\\FFFD'", "U&'a\\0000%'", "'_\\b'"
     };
     private static final String[] COMPARISONS = {
         "=", "<>", "<", "<=", ">", ">=", "IS DISTINCT FROM", "IS NOT DISTINCT FROM"
@@ -130,13 +143,26 @@ final class GeneratedQueries {
             case 10 ->
                 any(
                         "s " + not + "IN (" + several(3, () -> any(TEXTS)) + ")",
-                        "s LIKE 'a%'",
+                        like(),
+                        like(),
                         "e = 'a'",
                         "id IN (1, 5, 77)");
             case 11 -> any("k + ", "n * ") + parameter(1, 2L, new BigDecimal("0.5"), null) + comparison + small();
             case 12 -> "NOT (" + condition(depth - 1) + ")";
             default -> "(" + condition(depth - 1) + any(" AND ", " OR ") + condition(depth - 1) + ")";
         };
+    }
+
+    private String like() {
+        String pattern = several(3, () -> any("a", "A", "b", "ä", "%", "%", "_", "\\_", "\\", "!%"))
+                .replace(", ", "");
+        return any("s", "s", "s", "x", "c")
+                + any(" ", " NOT ")
+                + any("LIKE ", "LIKE ", "ILIKE ")
+                + (random.nextInt(4) == 0
+                        ? any("", "'%' || ") + parameter(pattern, pattern, null)
+                        : "'" + pattern + "'")
+                + any("", "", " ESCAPE '!'", " ESCAPE ''");
     }
 
     private String anyColumn() {
@@ -167,7 +193,13 @@ final class GeneratedQueries {
             case 3, 4, 5, 6 -> grouped();
             case 7, 8 ->
                 "SELECT " + several(3, () -> any(anyColumn(), number(1), "UPPER(s)")) + " FROM t" + where()
-                        + any("", " ORDER BY id", " ORDER BY id DESC LIMIT 7", " ORDER BY i, id LIMIT 9 OFFSET 2");
+                        + any(
+                                "",
+                                " ORDER BY id",
+                                " ORDER BY id DESC LIMIT 7",
+                                " ORDER BY i, id LIMIT 9 OFFSET 2",
+                                " ORDER BY " + anyColumn() + direction() + ", id LIMIT 5",
+                                " ORDER BY b LIMIT 1");
             case 9 -> "SELECT id, (SELECT " + aggregate() + " FROM t" + where() + ") FROM t o WHERE id < 3";
             case 10 -> "SELECT v, s FROM t " + any("", "LEFT ") + "JOIN (VALUES 1, 2, 2) u(v) ON v = k" + where();
             default ->
@@ -182,6 +214,77 @@ final class GeneratedQueries {
                         "SELECT id, SUM(i) FROM t WHERE id > 5 GROUP BY id");
         };
         return new Query(sql, parameters);
+    }
+
+    /** A query that names mostly the columns of one index. */
+    Query nextOnIndex() {
+        parameters = new ArrayList<>();
+        String[] columns = INDEXES.get(random.nextInt(INDEXES.size()))
+                .replaceAll(" [A-Z]+", "")
+                .split(", ");
+        String first = columns[0];
+        Supplier<String> column = () -> random.nextInt(8) == 0 ? any("id", "b") : any(columns);
+        String where = any(
+                "",
+                " WHERE " + range(first),
+                " WHERE " + range(first),
+                " WHERE " + range(first) + " AND " + range(column.get()));
+        String limit = " LIMIT " + any("1", "3", "20") + any("", "", " OFFSET 2", " OFFSET 40");
+        String sql = switch (random.nextInt(11)) {
+            case 0 -> "SELECT " + several(3, column) + " FROM t" + where;
+            case 1 -> "SELECT DISTINCT " + several(2, column) + " FROM t" + where;
+            case 2, 3 -> "SELECT " + several(2, () -> aggregateOf(column.get())) + " FROM t" + where;
+            case 4 -> "SELECT " + any(first, aggregateOf(column.get())) + " FROM t" + where + " GROUP BY " + first;
+            case 5 ->
+                "SELECT * FROM t" + where + " ORDER BY " + several(2, () -> column.get() + direction()) + ", id"
+                        + any("", " DESC") + limit;
+            case 6 ->
+                "SELECT id, k FROM t WHERE " + first + " = " + valueOf(first) + " ORDER BY "
+                        + any("", column.get() + direction() + ", ") + "id" + any("", " DESC") + limit;
+            case 10 ->
+                "SELECT id FROM t WHERE " + first + " = " + valueOf(first) + " ORDER BY " + columns[1 % columns.length]
+                        + direction() + " LIMIT 1";
+            case 7 ->
+                "SELECT id FROM t o WHERE id < 90 AND " + any("", "NOT ") + "EXISTS (SELECT " + any("*", "1", "b")
+                        + " FROM t WHERE " + first + " = o." + first + any("", " AND id > o.id", " AND b = o.k") + ")";
+            case 8 ->
+                "SELECT o.id, t.id, t." + column.get() + " FROM t o " + any("", "LEFT ") + "JOIN t ON t." + first
+                        + " = o." + first + any("", " AND t.k = o.g") + " WHERE o.id < 25";
+            default ->
+                "SELECT id, (SELECT " + any("COUNT(*)", "MAX(id)", "COUNT(DISTINCT " + column.get() + ")")
+                        + " FROM t WHERE " + any(first + " = o." + first, "id = o.i", "g = o.k")
+                        + ") FROM t o WHERE id IN (SELECT i FROM t WHERE k = 1)";
+        };
+        return new Query(sql, parameters);
+    }
+
+    private String direction() {
+        return any("", "", " DESC", " DESC", " NULLS LAST", " DESC NULLS FIRST");
+    }
+
+    private String aggregateOf(String column) {
+        return any("COUNT(*)", "COUNT(*)", "COUNT(#)", "COUNT(DISTINCT #)", "MIN(#)", "MAX(#)", "SUM(#)")
+                .replace("#", column);
+    }
+
+    private String range(String column) {
+        return column
+                + switch (random.nextInt(6)) {
+                    case 0 -> any(" IS NULL", " IS NOT NULL");
+                    case 1 -> " IN (" + several(4, () -> valueOf(column)) + ")";
+                    default -> any(" = ", " = ", " > ", " <= ", " <> ") + valueOf(column);
+                };
+    }
+
+    private String valueOf(String column) {
+        return switch (column) {
+            case "s", "c", "x" -> any(TEXTS);
+            case "dt", "ts" -> date();
+            case "e" -> any("'a'", "'z'");
+            case "f" -> any("TRUE", "FALSE");
+            case "a" -> "ARRAY[" + small() + ", NULL]";
+            default -> any(small(), small(), "0.1", "1.50");
+        };
     }
 
     private String grouped() {

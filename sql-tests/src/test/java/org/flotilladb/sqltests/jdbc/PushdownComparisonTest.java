@@ -48,22 +48,58 @@ class PushdownComparisonTest {
             int atStores = 0;
             for (int i = 0; i < QUERIES; i++) {
                 Query query = queries.next();
-                String message = query + " with -Dflotilla.seed=" + SEED;
-                List<String> expected = result(remoteOff, query);
-                assertEquals(expected, result(remote.flotilla, query), message);
-                assertEquals(result(memoryOff, query), result(memory, query), message);
-                // H2's own tables may have other plans, and with them another order and other errors.
-                List<String> ofH2 = result(remote.h2, query);
-                if (!isError(expected) && !isError(ofH2)) {
-                    assertEquals(
-                            ofH2.stream().sorted().toList(),
-                            expected.stream().sorted().toList(),
-                            message);
-                }
+                assertSame(query, remote, remoteOff, memory, memoryOff);
                 Query explain = new Query("EXPLAIN ANALYZE " + query.sql(), query.parameters());
                 atStores += result(remote.flotilla, explain).toString().contains("aggregated at the Stores") ? 1 : 0;
             }
             assertTrue(atStores > QUERIES / 10, "only " + atStores + " queries were aggregated at the Stores");
+
+            for (String columns : GeneratedQueries.INDEXES.subList(1, GeneratedQueries.INDEXES.size())) {
+                remote.assertSame("CREATE INDEX ON t (" + columns + ")");
+                rows(memory, "CREATE INDEX ON t (" + columns + ")");
+            }
+            for (int i = 0; i < QUERIES / 2; i++) {
+                assertSame(queries.nextOnIndex(), remote, remoteOff, memory, memoryOff);
+            }
+
+            // The Stores do not know the writes of a transaction.
+            for (Connection each : List.of(remote.flotilla, remote.h2, memory)) {
+                each.setAutoCommit(false);
+                rows(each, "UPDATE t SET g = k, k = g, s = 'b', n = n + 1, i = id WHERE MOD(id, 7) = 0");
+                rows(each, "DELETE FROM t WHERE MOD(id, 11) = 0 OR k = 2");
+            }
+            for (int i = 0; i < QUERIES / 6; i++) {
+                Query query = queries.nextOnIndex();
+                List<String> ofH2 = result(remote.h2, query);
+                assertSameRows(ofH2, result(remote.flotilla, query), query);
+                assertSameRows(ofH2, result(memory, query), query);
+            }
+        }
+    }
+
+    private static void assertSame(
+            Query query, RemoteDatabase remote, Connection remoteOff, Connection memory, Connection memoryOff) {
+        String message = query + " with -Dflotilla.seed=" + SEED;
+        List<String> expected = result(remoteOff, query);
+        assertEquals(expected, result(remote.flotilla, query), message);
+        assertEquals(result(memoryOff, query), result(memory, query), message);
+        assertSameRows(result(remote.h2, query), expected, query);
+    }
+
+    /** H2's own tables may have other plans, and with them another order and other errors. */
+    private static void assertSameRows(List<String> ofH2, List<String> rows, Query query) {
+        String sql = query.sql();
+        if (isError(rows) || isError(ofH2)) {
+            return;
+        }
+        // The plan also decides which of equal texts, or of equal rows before a limit, stands for the others.
+        boolean choosesText =
+                sql.matches("SELECT (DISTINCT .*\\b[scx]\\b.* FROM|.*(MIN|MAX)\\([scx]\\)|.* GROUP BY [scx]$).*");
+        boolean choosesRow = sql.endsWith("LIMIT 1") && !sql.matches(".* id( DESC)? LIMIT 1");
+        String message = query + " with -Dflotilla.seed=" + SEED;
+        assertEquals(ofH2.size(), rows.size(), message);
+        if (!choosesText && !choosesRow) {
+            assertEquals(ofH2.stream().sorted().toList(), rows.stream().sorted().toList(), message);
         }
     }
 

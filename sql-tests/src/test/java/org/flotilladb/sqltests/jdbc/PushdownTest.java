@@ -43,8 +43,8 @@ class PushdownTest {
     /** Creates a table with 1000 rows in 20 Regions, in which the sum of {@code n} is 1000. */
     private static void createSplit(String table) throws SQLException {
         database.assertSame(
-                "CREATE TABLE " + table + " (id INT PRIMARY KEY, n INT)",
-                "INSERT INTO " + table + " SELECT x, 1 FROM SYSTEM_RANGE(1, 1000)");
+                "CREATE TABLE " + table + " (id INT PRIMARY KEY, n INT, v INT)",
+                "INSERT INTO " + table + " SELECT x, 1, x FROM SYSTEM_RANGE(1, 1000)");
         for (int id = 50; id < 1000; id += 50) {
             rows(database.flotilla, "CALL FLOTILLA_SPLIT('" + table + "', " + id + ")");
         }
@@ -94,6 +94,15 @@ class PushdownTest {
     }
 
     @Test
+    void storeEvaluatesLikeAndReturnsOnlyTheFirstRowsOfAnOrder() throws SQLException {
+        String like = "SELECT id FROM big WHERE s LIKE '%w 1999_'";
+        String first = "SELECT s FROM big WHERE g <> 2 ORDER BY g DESC, n LIMIT 3 OFFSET 2";
+        database.assertSame(like, first, "SELECT s FROM big ORDER BY g LIMIT 1");
+        assertPlanHas(database.flotilla, like, "(filtered at the Stores)", "scanCount: 11 ");
+        assertPlanHas(database.flotilla, first, "(sorted at the Stores)");
+    }
+
+    @Test
     void fullResultsContinueAtTheNextRow() throws SQLException {
         database.assertSame(
                 "SELECT n, COUNT(*), MIN(s), MAX(s), SUM(g) FROM big GROUP BY n", "SELECT id, s FROM big WHERE g < 6");
@@ -115,8 +124,14 @@ class PushdownTest {
         database.assertSame("UPDATE referenced SET n = MOD(id, 100)", "CREATE INDEX ON referenced (n)");
 
         // A timestamp and the scan, although the ten rows are in ten Regions.
-        assertEquals(2, database.requests("SELECT id FROM referenced WHERE n = 7"));
-        database.assertSame("SELECT id, n FROM referenced WHERE n > 3 ORDER BY n, id");
+        assertEquals(2, database.requests("SELECT v FROM referenced WHERE n = 7"));
+        database.assertSame(
+                "SELECT * FROM referenced WHERE n > 3 ORDER BY n, id",
+                "SELECT * FROM referenced WHERE id IN (1, 2, 500, 999)");
+        assertPlanHas(
+                database.flotilla,
+                "SELECT COUNT(*), MAX(id) FROM referenced WHERE n > 3",
+                "(aggregated at the Stores)");
     }
 
     @Test
@@ -151,7 +166,7 @@ class PushdownTest {
         try (Connection connection = database.connect()) {
             connection.setAutoCommit(false);
             rows(connection, "DELETE FROM written WHERE id = 500");
-            rows(connection, "INSERT INTO written VALUES (2000, 10)");
+            rows(connection, "INSERT INTO written VALUES (2000, 10, 0)");
 
             assertEquals(List.of("1000|1009"), rows(connection, "SELECT COUNT(*), SUM(n) FROM written"));
             assertEquals(List.of("2000"), rows(connection, "SELECT id FROM written WHERE n > 1"));

@@ -26,6 +26,8 @@ class RemoteJoinsTest {
                 "CREATE TABLE small (id INT PRIMARY KEY, big INT, n INT)",
                 "CREATE INDEX ON small (n)",
                 "INSERT INTO small SELECT x, CASE WHEN x < 5 THEN x ELSE NULLIF(x * 11, 110) END, MOD(x, 3) FROM SYSTEM_RANGE(1, 300)",
+                "CREATE INDEX ON big (other)",
+                "CREATE UNIQUE INDEX ON big (v)",
                 "CREATE TABLE copy (v VARCHAR)");
     }
 
@@ -40,6 +42,10 @@ class RemoteJoinsTest {
                 "SELECT s.id, b.v FROM small s LEFT JOIN big b ON b.id = s.big ORDER BY 1",
                 "SELECT s.id, b.v FROM small s LEFT JOIN big b ON b.id = s.big WHERE s.n = 1 ORDER BY 1",
                 "SELECT s.id, t.n FROM small s LEFT JOIN big b ON b.id = s.id LEFT JOIN small t ON t.id = b.other ORDER BY 1",
+                "SELECT s.id, b.v FROM small s LEFT JOIN big b ON b.other = s.big ORDER BY 1",
+                "SELECT a.id, b.other FROM big a LEFT JOIN big b ON b.v = a.v WHERE a.id < 300 ORDER BY 1",
+                "SELECT id FROM small s WHERE NOT EXISTS (SELECT * FROM big WHERE other = s.big) ORDER BY 1",
+                "SELECT v FROM big WHERE id IN (SELECT big FROM small) ORDER BY 1",
                 "INSERT INTO copy SELECT b.v FROM small s LEFT JOIN big b ON b.id = s.big"
             })
     void joinNeedsFewRequests(String sql) throws SQLException {
@@ -57,6 +63,7 @@ class RemoteJoinsTest {
                 "SELECT s.id, b.v, c.v FROM small s LEFT JOIN big b ON b.id = s.big LEFT JOIN small t ON t.id = b.other LEFT JOIN big c ON c.id = t.big ORDER BY 1",
                 "MERGE INTO big b USING small s ON b.id = s.big WHEN MATCHED THEN UPDATE SET v = v || s.id",
                 "SELECT s.id, (SELECT v FROM big WHERE id = s.big) FROM small s ORDER BY 1",
+                "SELECT s.id, b.v FROM small s LEFT JOIN big b ON b.other = s.big ORDER BY 1",
                 "ROLLBACK",
                 "SET AUTOCOMMIT ON");
     }

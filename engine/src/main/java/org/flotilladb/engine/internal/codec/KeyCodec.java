@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.codec;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.List;
 import org.h2.engine.CastDataProvider;
 import org.h2.message.DbException;
 import org.h2.result.SortOrder;
@@ -91,6 +93,20 @@ public final class KeyCodec {
             case Value.ARRAY -> !(type.getExtTypeInfo() instanceof TypeInfo element) || ordersTexts(element);
             default -> false;
         };
+    }
+
+    /**
+     * Describes keys that have a prefix, and then the first columns.
+     *
+     * @param positions of the columns in their table
+     */
+    public EntryLayout layout(int prefixBytes, int[] positions, int columnCount) {
+        List<EntryLayout.Part> parts = new ArrayList<>();
+        for (int i = 0; i < columnCount; i++) {
+            parts.add(new EntryLayout.Part(
+                    positions[i], types[i], descending[i], EntryLayout.fidelityOf(types[i], order != null)));
+        }
+        return EntryLayout.of(prefixBytes, parts);
     }
 
     int columns() {

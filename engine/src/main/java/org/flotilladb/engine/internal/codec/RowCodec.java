@@ -424,6 +424,8 @@ public final class RowCodec {
 
     private static BigDecimal readDecimal(RowReader in) {
         int scale = (int) in.signed();
-        return new BigDecimal(new BigInteger(in.block()), scale);
+        return in.peek() <= Long.BYTES
+                ? BigDecimal.valueOf(in.shortBlock(), scale)
+                : new BigDecimal(new BigInteger(in.block()), scale);
     }
 }

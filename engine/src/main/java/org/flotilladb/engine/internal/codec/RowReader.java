@@ -99,6 +99,16 @@ public final class RowReader {
         return Arrays.copyOfRange(bytes, at - length, at);
     }
 
+    /** Reads a block of one to eight bytes as a signed number. */
+    long shortBlock() {
+        int end = count() + at;
+        long value = bytes[at++];
+        while (at < end) {
+            value = value << 8 | next();
+        }
+        return value;
+    }
+
     void skipBlock() {
         int length = count();
         at += length;

@@ -88,6 +88,10 @@ public final class RowWriter {
         return false;
     }
 
+    public int size() {
+        return size;
+    }
+
     public byte[] toBytes() {
         return Arrays.copyOf(bytes, size);
     }

@@ -7,16 +7,19 @@ import org.h2.api.DatabaseEventListener;
 import org.h2.api.ErrorCode;
 import org.h2.command.Command;
 import org.h2.command.CommandContainer;
+import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.dml.ExecuteImmediate;
 import org.h2.command.dml.Insert;
 import org.h2.command.dml.NoOperation;
 import org.h2.command.dml.Set;
 import org.h2.command.dml.SetTypes;
+import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.message.DbException;
+import org.h2.result.ResultInterface;
 
 /**
  * Follows the statements of a mirror, also those of triggers, functions and scripts, and keeps the stack of {@link RunningCommand}. H2 calls
@@ -43,9 +46,7 @@ public final class CommandListener implements DatabaseEventListener {
             starts(running, sql);
         } else if (running != null && state == STATE_STATEMENT_END && running.sql == sql) {
             running.end();
-        } else if (running != null
-                && state == STATE_STATEMENT_PROGRESS
-                && !(running.statement() instanceof Select select && select.isGroupQuery())) {
+        } else if (running != null && state == STATE_STATEMENT_PROGRESS) {
             running.produced(rows);
         }
     }
@@ -92,6 +93,10 @@ public final class CommandListener implements DatabaseEventListener {
                 running.streams = true;
                 running.alsoOnEnd(() -> session.setLazyQueryExecution(false));
             }
+        } else if (running.reader() != null && statement instanceof Query query) {
+            if (running.reader().takes(session, query)) {
+                replace(running, new DelegatedQuery(session, running, query));
+            }
         } else if (running.statement() instanceof Select select) {
             sortLockedRows(select);
         } else if (statement instanceof ExecuteImmediate) {
@@ -137,11 +142,7 @@ public final class CommandListener implements DatabaseEventListener {
 
     /** Lets a command run other work this time. H2 reads the statement of the command after it has called the listener. */
     private static void replace(RunningCommand running, SessionLocal session, LongSupplier work) {
-        if (!(running.command instanceof CommandContainer)) {
-            return;
-        }
-        Prepared original = CommandTree.first(running.command);
-        Prepared replacement = new NoOperation(session) {
+        replace(running, new NoOperation(session) {
             @Override
             public long update() {
                 return work.getAsLong();
@@ -151,9 +152,47 @@ public final class CommandListener implements DatabaseEventListener {
             public boolean isRetryable() {
                 return false;
             }
-        };
-        replacement.setParameterList(original.getParameters());
-        H2Fields.PREPARED.set(running.command, replacement);
-        running.alsoOnEnd(() -> H2Fields.PREPARED.set(running.command, original));
+        });
+    }
+
+    private static void replace(RunningCommand running, Prepared replacement) {
+        if (running.command instanceof CommandContainer command) {
+            Prepared original = CommandTree.first(command);
+            replacement.setParameterList(original.getParameters());
+            replacement.setSQL(original.getSQL(), null);
+            CommandTree.setStatement(command, replacement);
+            running.alsoOnEnd(() -> CommandTree.setStatement(command, original));
+        }
+    }
+
+    private static final class DelegatedQuery extends NoOperation {
+        private final RunningCommand running;
+        private final Query query;
+
+        DelegatedQuery(SessionLocal session, RunningCommand running, Query query) {
+            super(session);
+            this.running = running;
+            this.query = query;
+        }
+
+        @Override
+        public ResultInterface query(long maxRows) {
+            return running.reader().run(session, running, query, maxRows);
+        }
+
+        @Override
+        public long update() {
+            return query.update();
+        }
+
+        @Override
+        public boolean isQuery() {
+            return true;
+        }
+
+        @Override
+        public int getType() {
+            return CommandInterface.SELECT;
+        }
     }
 }

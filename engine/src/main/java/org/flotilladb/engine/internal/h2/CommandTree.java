@@ -88,6 +88,10 @@ public final class CommandTree {
         return (Prepared) PREPARED.get((CommandContainer) container);
     }
 
+    static void setStatement(CommandContainer command, Prepared statement) {
+        PREPARED.set(command, statement);
+    }
+
     /** Returns the statements of a command that H2 has parsed. */
     public static List<Prepared> statements(Command command) {
         if (command instanceof CommandContainer) {

@@ -46,6 +46,14 @@ public enum H2Fields {
     WRITE_LIMIT("fetchExpr"),
     TOP_FILTERS("topFilters"),
     SORTED_BY_INDEX("indexSortedColumns"),
+    SORTED_GROUPS("isGroupSortedQuery"),
+    JUMPS("isDistinctQuery"),
+    ORDER("sort"),
+    QUERY_OFFSET("offsetExpr"),
+    QUERY_FETCH("fetchExpr"),
+    DISTINCT_ON("distinctExpressions"),
+    DISTINCT_COLUMNS("distinctIndexes"),
+    RESULT_COLUMNS("resultColumnCount"),
     SCRIPT_CHARSET("charset"),
     SCRIPT_READER("reader"),
     SCRIPT_HAS_QUIRKS("quirksMode"),
@@ -74,7 +82,19 @@ public enum H2Fields {
     IS_NEGATED("not"),
     BETWEEN_SYMMETRIC("symmetric"),
     TESTED_BOOLEAN("right"),
-    CURSOR("cursor");
+    LIKE_TYPE("likeType"),
+    IGNORES_CASE("ignoreCase"),
+    DEFAULT_ESCAPE("defaultEscape"),
+    SUBQUERY("query"),
+
+    // Searches and results.
+    EXTERNAL_ROWS("external"),
+    ROW_COUNT("rowCount"),
+    CURRENT_ROW("currentSearchRow"),
+    CURSOR("cursor"),
+    IN_COLUMN("inColumn"),
+    IN_LIST("inList"),
+    IN_RESULT("inResult");
 
     private static final Method RECOMPILE = method(CommandContainer.class, "recompileIfRequired");
 

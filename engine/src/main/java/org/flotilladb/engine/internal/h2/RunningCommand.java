@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.Causes;
@@ -12,6 +13,7 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Command;
 import org.h2.command.Prepared;
+import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.mvstore.db.MVTable;
 import org.h2.table.Table;
@@ -50,6 +52,11 @@ public final class RunningCommand {
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
+    /** Receives the progress of the statement's queries, or null. */
+    private LongConsumer watcher;
+
+    /** For the bottom: null unless its statement is a query that runs no other statements and has no effects. */
+    private QueryRunner reader;
     /** For the bottom: the rows after which a query is cancelled. */
     private long maxRows = Long.MAX_VALUE;
 
@@ -104,7 +111,7 @@ public final class RunningCommand {
     }
 
     /** @param step may be null */
-    void alsoOnEnd(Runnable step) {
+    public void alsoOnEnd(Runnable step) {
         Runnable earlier = onEnd;
         onEnd = earlier == null || step == null
                 ? (step == null ? earlier : step)
@@ -222,11 +229,17 @@ public final class RunningCommand {
      */
     public static long modificationId(Table table) {
         RunningCommand running = innermost();
-        if (running == null || !running.hasRead) {
-            return NEVER;
-        }
-        boolean changes = running.scope == null ? running.written.contains(table) : running.scope.table == null;
-        return changes ? NEVER : running.dataId;
+        return running != null && running.mayReuseRows(table) ? running.dataId : NEVER;
+    }
+
+    /** Returns whether the statement sees the table as in its earlier reads. */
+    public boolean mayReuseRows(Table table) {
+        return hasRead && !(scope == null ? written.contains(table) : scope.table == null);
+    }
+
+    /** Returns whether all reads of the statement see the same rows, whenever they happen. */
+    public boolean hasStableRows() {
+        return reader() != null && (streams || !session.isLazyQueryExecution());
     }
 
     /**
@@ -251,6 +264,24 @@ public final class RunningCommand {
         return each;
     }
 
+    /** Declares that the next statement of this thread's call only reads, and what runs it. Null if it may do more. */
+    public static void setReader(QueryRunner reader) {
+        INNERMOST.get().reader = reader;
+    }
+
+    QueryRunner reader() {
+        return outer == null ? null : outer.reader;
+    }
+
+    /** The watcher receives the number of rows that a query of this statement has produced, from time to time. */
+    public void watchRows(LongConsumer next) {
+        watcher = next;
+    }
+
+    public void setStreams(boolean isLazy) {
+        streams = isLazy;
+    }
+
     /** Cancels the queries of this call that produce more rows. */
     public void limitRows(long rows) {
         maxRows = rows;
@@ -261,8 +292,11 @@ public final class RunningCommand {
     }
 
     void produced(long rows) {
+        if (watcher != null) {
+            watcher.accept(rows);
+        }
         RunningCommand call = bottom();
-        if (rows > call.maxRows) {
+        if (rows > call.maxRows && !(statement instanceof Select select && select.isGroupQuery())) {
             call.exceedsRows = true;
             session.cancel();
         }

@@ -4,12 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
-import java.io.RandomAccessFile;
 import java.io.Reader;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.h2.value.ValueBlob;
@@ -18,8 +15,7 @@ import org.h2.value.ValueClob;
 /**
  * Holds a LOB that belongs to no row yet: a parameter, or the result of a function. A stream can be read only once, but
  * a statement may have to run again after a conflict. A value that is too large for the heap is therefore kept in a
- * temporary file, until the last value that uses it is garbage collected. If the operating system allows it, the file
- * is deleted immediately after it was opened, so that a killed process leaves no file.
+ * temporary file, until the last value that uses it is garbage collected.
  */
 public final class SpooledLob {
     /** Larger values are kept in a temporary file. */
@@ -27,45 +23,12 @@ public final class SpooledLob {
 
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int FIRST_BYTES = 8 << 10;
-    /** If unused files may use more disk space than this, a garbage collection is requested to find them. */
-    private static final long COLLECT_ABOVE_BYTES = 2L << 30;
-
     private static final AtomicLong NUMBERS = new AtomicLong();
-    private static final AtomicLong ALL_BYTES = new AtomicLong();
 
-    /** Not a FileChannel, because the interrupt of one reading thread would close it for all. */
-    private final RandomAccessFile file;
-
-    private final long[] sizeBytes = {0};
+    private final TemporaryFile file;
 
     private SpooledLob() throws IOException {
-        if (ALL_BYTES.get() > COLLECT_ABOVE_BYTES) {
-            System.gc();
-        }
-        Path path = Files.createTempFile("flotilla-", ".lob");
-        file = new RandomAccessFile(path.toFile(), "rw");
-        delete(path);
-        RandomAccessFile closing = file;
-        long[] taken = sizeBytes;
-        Unreachable.register(this, () -> close(closing, path, taken));
-    }
-
-    private static void close(RandomAccessFile file, Path path, long[] taken) {
-        ALL_BYTES.addAndGet(-taken[0]);
-        try {
-            file.close();
-        } catch (IOException e) {
-            // The operating system frees the space when the process ends.
-        }
-        delete(path);
-    }
-
-    private static void delete(Path path) {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            // Windows cannot delete an open file.
-        }
+        file = new TemporaryFile(".lob");
     }
 
     /**
@@ -114,7 +77,7 @@ public final class SpooledLob {
                 out.write(buffer, 0, read);
             }
         }
-        return spooled.content().blob(number(), spooled.sizeBytes[0]);
+        return spooled.content().blob(number(), spooled.file.sizeBytes());
     }
 
     /** Like {@link #clob(Reader, long)}, with values up to {@code maxMemoryBytes} on the heap. */
@@ -153,7 +116,7 @@ public final class SpooledLob {
                 }
             }
         }
-        return spooled.content().clob(number(), spooled.sizeBytes[0], characters);
+        return spooled.content().clob(number(), spooled.file.sizeBytes(), characters);
     }
 
     /** Returns an odd negative number for {@link LobContent#blob}; stored LOBs have even ones. */
@@ -176,9 +139,7 @@ public final class SpooledLob {
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
                 try {
-                    file.write(bytes, offset, length);
-                    sizeBytes[0] += length;
-                    ALL_BYTES.addAndGet(length);
+                    file.append(bytes, offset, length);
                 } catch (IOException e) {
                     throw new IOException(
                             "A LOB cannot be kept in a temporary file in " + System.getProperty("java.io.tmpdir") + ": "
@@ -210,18 +171,14 @@ public final class SpooledLob {
             if (length == 0) {
                 return 0;
             }
-            int read;
-            synchronized (lob.file) {
-                lob.file.seek(position);
-                read = lob.file.read(bytes, offset, length);
-            }
+            int read = lob.file.read(position, bytes, offset, length);
             position += Math.max(0, read);
             return read;
         }
 
         @Override
         public long skip(long count) {
-            long skipped = Math.max(0, Math.min(count, lob.sizeBytes[0] - position));
+            long skipped = Math.max(0, Math.min(count, lob.file.sizeBytes() - position));
             position += skipped;
             return skipped;
         }

@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.lob;
 
 import java.lang.ref.Cleaner;
 
-/** Releases the resources of objects that were never closed. Its thread starts with the first large LOB. */
+/** Releases the resources of objects that were never closed. Its thread starts with the first large LOB or result. */
 final class Unreachable {
     private static final Cleaner CLEANER = Cleaner.create();
 

@@ -9,12 +9,14 @@ import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
+import org.h2.expression.ConcatenationOperation;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
 import org.h2.expression.Parameter;
 import org.h2.expression.ValueExpression;
 import org.h2.expression.condition.BetweenPredicate;
 import org.h2.expression.condition.BooleanTest;
+import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.Comparison;
 import org.h2.expression.condition.ConditionAndOr;
 import org.h2.expression.condition.ConditionAndOrN;
@@ -22,6 +24,7 @@ import org.h2.expression.condition.ConditionInConstantSet;
 import org.h2.expression.condition.ConditionInList;
 import org.h2.expression.condition.ConditionNot;
 import org.h2.expression.condition.NullPredicate;
+import org.h2.expression.function.ConcatFunction;
 import org.h2.table.Column;
 import org.h2.table.TableFilter;
 import org.h2.value.CompareMode;
@@ -29,6 +32,7 @@ import org.h2.value.DataType;
 import org.h2.value.Value;
 import org.h2.value.ValueBoolean;
 import org.h2.value.ValueNull;
+import org.h2.value.ValueVarchar;
 
 /** Translates expressions of H2 over the columns of one table. Parameters become constants, so the result is for one execution. */
 final class ExpressionCompiler {
@@ -70,6 +74,9 @@ final class ExpressionCompiler {
             require(!isCollated(value.getValueType()), "a text with a collation");
             return RowExpression.constant(ProgramValues.limited(value));
         }
+        if (expression instanceof CompareLike) {
+            return like(expression, depth);
+        }
         require(expression instanceof BinaryOperation || isKnownCondition(expression), "an unsupported expression");
         require(expression.getSubexpressionCount() < RowExpression.MAX_NODES, "an expression that is too large");
         List<RowExpression> operands = new ArrayList<>();
@@ -79,6 +86,35 @@ final class ExpressionCompiler {
         return expression instanceof BinaryOperation
                 ? arithmetic(expression, operands)
                 : predicate(expression, operands);
+    }
+
+    private RowExpression like(Expression like, int depth) {
+        require(H2Fields.LIKE_TYPE.get(like) != CompareLike.LikeType.REGEXP, "a regular expression");
+        String escape = like.getSubexpressionCount() > 2
+                ? text(like.getSubexpression(2))
+                : (String) H2Fields.DEFAULT_ESCAPE.get(like);
+        String pattern = LikePattern.withStandardEscape(text(like.getSubexpression(1)), escape == null ? "" : escape);
+        RowExpression matches = condition(
+                H2Fields.IGNORES_CASE.isSet(like) ? Operator.ILIKE : Operator.LIKE,
+                compile(like.getSubexpression(0), depth + 1),
+                RowExpression.constant(ValueVarchar.get(pattern)));
+        return notIf(H2Fields.IS_NEGATED.isSet(like), matches);
+    }
+
+    /** Applications also write {@code '%' || ? || '%'}. */
+    private String text(Expression expression) {
+        require(isFixed(expression), "a pattern that depends on the row");
+        Value value = expression.getValue(session);
+        require(value.getValueType() == Value.VARCHAR, "a pattern that is no text");
+        return value.getString();
+    }
+
+    private static boolean isFixed(Expression expression) {
+        boolean isFixed = expression instanceof ConcatenationOperation || expression instanceof ConcatFunction;
+        for (int i = 0; isFixed && i < expression.getSubexpressionCount(); i++) {
+            isFixed = isFixed(expression.getSubexpression(i));
+        }
+        return isFixed || expression instanceof ValueExpression || expression instanceof Parameter;
     }
 
     static boolean isKnownCondition(Expression expression) {

@@ -6,20 +6,16 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Fields;
+import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
-import org.h2.expression.ExpressionColumn;
 import org.h2.expression.ExpressionVisitor;
-import org.h2.expression.condition.Comparison;
-import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexSort;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
-import org.h2.table.Column;
-import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
 
@@ -33,7 +29,6 @@ final class LockOrderCursor extends PushdownCursor {
     private record Candidate(Row row, Value[] keys) {}
 
     private final Select select;
-    private boolean reverse;
 
     /** How many expressions of the order this cursor sorts by. -1 before the first search, 0 if it leaves the order to H2. */
     private int sortedKeys = -1;
@@ -46,8 +41,8 @@ final class LockOrderCursor extends PushdownCursor {
     private boolean hasEnded;
     private Row current;
 
-    LockOrderCursor(TableFilter filter) {
-        super(filter);
+    LockOrderCursor(TableFilter filter, AllColumnsForPlan namedColumns) {
+        super(filter, namedColumns);
         this.select = filter.getSelect();
         // H2 asks whether the rows have an order before it searches, and how far that goes only afterwards.
         H2Fields.SORTED_BY_INDEX.set(select, 1);
@@ -70,16 +65,10 @@ final class LockOrderCursor extends PushdownCursor {
                 && filter.getTable().getScanIndex(filter.getSession()) instanceof PushdownIndex;
     }
 
-    private static boolean isRepeatable(Expression expression) {
+    static boolean isRepeatable(Expression expression) {
         return expression == null
                 || (expression.isEverything(ExpressionVisitor.READONLY_VISITOR)
                         && expression.isEverything(ExpressionVisitor.QUERY_COMPARABLE_VISITOR));
-    }
-
-    @Override
-    public void setIndex(Index chosen, boolean isReverse) {
-        super.setIndex(chosen, isReverse);
-        reverse = isReverse;
     }
 
     @Override
@@ -95,8 +84,7 @@ final class LockOrderCursor extends PushdownCursor {
 
     private void plan(ArrayList<IndexCondition> conditions) {
         sortedKeys = 0;
-        if (select.getTopTableFilter() != filter
-                || H2Fields.SORTED_BY_INDEX.get(select).equals(IndexSort.FULLY_SORTED)) {
+        if (select.getTopTableFilter() != filter || SearchPlan.isSortedByIndex(select)) {
             return;
         }
         int[] positions = select.getSortOrder().getQueryColumnIndexes();
@@ -106,7 +94,7 @@ final class LockOrderCursor extends PushdownCursor {
             keys++;
         }
         H2Fields.SORTED_BY_INDEX.set(select, keys == positions.length ? IndexSort.FULLY_SORTED : keys);
-        indexKeys = isOneRange(conditions) ? keysSortedByIndex(conditions) : 0;
+        indexKeys = isOneRange(conditions) ? IndexOrder.sortedKeys(filter, conditions, reverse) : 0;
         sortedKeys = indexKeys >= keys ? 0 : keys;
     }
 
@@ -116,40 +104,6 @@ final class LockOrderCursor extends PushdownCursor {
         return all.stream()
                 .allMatch(each ->
                         each == filter || expression.isEverything(ExpressionVisitor.getNotFromResolverVisitor(each)));
-    }
-
-    /** The entries of an index are ordered by its columns, then by the row number. A column that has one value does not matter. */
-    private int keysSortedByIndex(List<IndexCondition> conditions) {
-        Index index = filter.getIndex();
-        List<IndexColumn> columns =
-                new ArrayList<>(index.getIndexType().isScan() ? List.of() : List.of(index.getIndexColumns()));
-        int main = filter.getTable().getMainIndexColumn();
-        if (main >= 0) {
-            columns.add(new IndexColumn(filter.getTable().getColumn(main)));
-        }
-        columns.removeIf(each -> conditions.stream()
-                .anyMatch(condition -> condition.getCompareType() == Comparison.EQUAL
-                        && !condition.isCompoundColumns()
-                        && condition.getColumn() == each.column));
-        SortOrder order = select.getSortOrder();
-        int keys = 0;
-        while (keys < Math.min(columns.size(), order.getSortTypes().length) && sorts(columns.get(keys), order, keys)) {
-            keys++;
-        }
-        return keys;
-    }
-
-    private boolean sorts(IndexColumn indexed, SortOrder order, int key) {
-        Expression sorted =
-                select.getExpressions().get(order.getQueryColumnIndexes()[key]).getNonAliasExpression();
-        Column column = indexed.column;
-        int given =
-                filter.getSession().getDatabase().getDefaultNullOrdering().addExplicitNullOrdering(indexed.sortType);
-        int differences = order.getSortTypesWithNullOrdering()[key] ^ (reverse ? SortOrder.inverse(given) : given);
-        return sorted instanceof ExpressionColumn plain
-                && plain.getTableFilter() == filter
-                && plain.getColumn() == column
-                && (column.isNullable() ? differences : differences & SortOrder.DESCENDING) == 0;
     }
 
     @Override
@@ -206,5 +160,10 @@ final class LockOrderCursor extends PushdownCursor {
     @Override
     public SearchRow getSearchRow() {
         return sortedKeys == 0 ? super.getSearchRow() : current;
+    }
+
+    @Override
+    public List<Row> ahead(int count) {
+        return sortedKeys == 0 ? super.ahead(count) : List.of();
     }
 }

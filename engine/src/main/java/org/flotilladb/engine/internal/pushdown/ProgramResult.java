@@ -9,7 +9,7 @@ import org.h2.value.Value;
  * The decoded result of a {@link ProgramRun}.
  *
  * @param magnitude the sum of the absolute values of all INTEGER and smaller numbers in partial sums
- * @param rows in key order
+ * @param rows in key order, unless the program has an order
  */
 record ProgramResult(long magnitude, List<ResultRow> rows) {
     /** @param others for each aggregate of the program, its state for further rows of the same group; may be empty */

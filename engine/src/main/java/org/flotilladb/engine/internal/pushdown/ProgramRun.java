@@ -33,7 +33,10 @@ public final class ProgramRun implements RowEvaluator {
 
     private final ScanProgram program;
     private final RowAggregate[] aggregates;
-    private final RowColumns columns = new RowColumns();
+    private final RowColumns columns;
+    /** Null unless the program has an order. */
+    private final BestRows<Returned> best;
+
     private final Value[] arguments;
     private final List<Returned> returned = new ArrayList<>();
     private final Map<ByteBuffer, PartialAggregate[]> groups = new HashMap<>();
@@ -45,6 +48,9 @@ public final class ProgramRun implements RowEvaluator {
 
     ProgramRun(ScanProgram program) {
         this.program = program;
+        this.columns = program.entries() == null ? new RowColumns() : new EntryColumns(program.entries());
+        this.best =
+                program.order() == null ? null : new BestRows<>(program.order().count(), program.order());
         this.aggregates = program.aggregates().toArray(new RowAggregate[0]);
         this.arguments = new Value[aggregates.length];
     }
@@ -52,7 +58,9 @@ public final class ProgramRun implements RowEvaluator {
     /** @throws IllegalArgumentException if the bytes are no valid program */
     public static RowEvaluator of(byte[] program) {
         try {
-            return new ProgramRun(ScanProgram.decode(program));
+            return program[0] == PrefixRun.FORMAT
+                    ? new PrefixRun(program)
+                    : new ProgramRun(ScanProgram.decode(program));
         } catch (UnsupportedProgramException e) {
             throw new IllegalArgumentException("it has " + e.getMessage(), e);
         } catch (RuntimeException e) {
@@ -63,10 +71,12 @@ public final class ProgramRun implements RowEvaluator {
     @Override
     public boolean add(byte[] key, byte[] row) {
         try {
-            columns.moveTo(row);
+            columns.moveTo(key, row);
             if (program.filter().evaluate(columns).isTrue()) {
                 if (program.isGrouped()) {
                     addToGroup(key, row);
+                } else if (best != null) {
+                    addToBest(key, row);
                 } else {
                     addRow(key, project(row), 0);
                 }
@@ -78,12 +88,25 @@ public final class ProgramRun implements RowEvaluator {
             groups.clear();
             lastGroup = null;
         }
-        return sizeBytes < MAX_RESULT_BYTES;
+        return sizeBytes + (best == null ? 0 : best.sizeBytes()) < MAX_RESULT_BYTES;
+    }
+
+    private void addToBest(byte[] key, byte[] row) {
+        require(row.length <= MAX_GROUPED_ROW_BYTES, "a row that is too large");
+        Value[] keys = program.order().evaluate(columns);
+        if (best.admits(keys)) {
+            Returned kept = new Returned(key, project(row), new PartialAggregate[0]);
+            long keptBytes = key.length + kept.row.length + OVERHEAD_BYTES;
+            for (Value each : keys) {
+                keptBytes += each.getMemory();
+            }
+            best.add(keys, kept, keptBytes);
+        }
     }
 
     /** Changes nothing if it throws. */
     private void addToGroup(byte[] key, byte[] row) {
-        require(row.length <= MAX_GROUPED_ROW_BYTES || !copiesValues(), "a row that is too large");
+        require(key.length + row.length <= MAX_GROUPED_ROW_BYTES || !copiesValues(), "a row that is too large");
         for (int i = 0; i < aggregates.length; i++) {
             arguments[i] = aggregates[i].evaluate(columns);
         }
@@ -151,8 +174,12 @@ public final class ProgramRun implements RowEvaluator {
     public byte[] result() {
         RowWriter out = new RowWriter();
         out.number(magnitude);
-        out.number(returned.size());
-        for (Returned each : returned) {
+        List<Returned> all = new ArrayList<>(returned);
+        if (best != null) {
+            best.sorted().forEach(each -> all.add(each.row()));
+        }
+        out.number(all.size());
+        for (Returned each : all) {
             out.block(each.key());
             out.block(each.row());
             out.number(each.others().length);

@@ -1,51 +1,81 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
+import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
+import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
+import org.h2.result.ResultInterface;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
+import org.h2.table.Column;
 import org.h2.table.TableFilter;
+import org.h2.value.Value;
+import org.h2.value.ValueNull;
 
 /**
- * Replaces the cursor through which a query of H2 searches an index, because H2 does not tell the index which query is searching. The plan
- * and its indexes remain the same. Used by the thread of the session.
+ * Replaces the cursor through which a statement of H2 searches an index, because H2 does not tell the index which query is searching. The
+ * plan and its indexes remain the same. Used by the thread of the session.
  */
-public class PushdownCursor extends IndexCursor {
+public class PushdownCursor extends IndexCursor implements RowsAhead {
     final TableFilter filter;
-    /** Null if the search is left to H2. */
+    private final AllColumnsForPlan namedColumns;
+    boolean reverse;
+    /** Null if all searches are left to H2. */
     private PushdownIndex index;
+
+    /** Null before the first search. */
+    private SearchPlan plan;
+    /** Null unless the values of an outer row select the rows. */
+    private JoinLookups lookups;
+    /** Null unless the query sorts all rows and returns the first ones. */
+    private FirstRows firstRows;
+
     /** The cursor of the current search; null if H2 has it. */
     private Cursor found;
+    /** How many rows H2 has taken from it; 0 after its end. */
+    private int taken;
+    /** After how many rows H2 has abandoned the last search that had rows, or 0. */
+    private int usedBefore;
 
-    PushdownCursor(TableFilter filter) {
+    PushdownCursor(TableFilter filter, AllColumnsForPlan namedColumns) {
         this.filter = filter;
+        this.namedColumns = namedColumns;
     }
 
     /** Called while H2 plans a statement, possibly several times. */
-    public static void install(TableFilter filter) {
+    public static void install(TableFilter filter, AllColumnsForPlan namedColumns) {
         if (filter.getIndex() == null && !(H2Fields.CURSOR.get(filter) instanceof PushdownCursor)) {
             H2Fields.CURSOR.set(
                     filter,
                     LockOrderCursor.suits(filter.getSelect())
-                            ? new LockOrderCursor(filter)
-                            : new PushdownCursor(filter));
+                            ? new LockOrderCursor(filter, namedColumns)
+                            : new PushdownCursor(filter, namedColumns));
         }
     }
 
     @Override
-    public void setIndex(Index chosen, boolean reverse) {
-        super.setIndex(chosen, reverse);
-        index = filter.getSelect() != null && !reverse && chosen instanceof PushdownIndex known ? known : null;
+    public void setIndex(Index chosen, boolean isReverse) {
+        super.setIndex(chosen, isReverse);
+        reverse = isReverse;
+        index = chosen instanceof PushdownIndex known ? known : null;
+        plan = null;
     }
 
     @Override
     public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        usedBefore = taken > 0 ? taken : usedBefore;
+        taken = 0;
         found = null;
         boolean isOneRange = isOneRange(conditions);
         if (!isOneRange) {
@@ -53,15 +83,57 @@ public class PushdownCursor extends IndexCursor {
             // twice.
             H2Fields.CURSOR.set(this, null);
         }
-        // The parameters of a lazy query may change while its rows are read.
-        if (index == null || session.isLazyQueryExecution() || !isOneRange || !QueryCompiler.isFirstTable(filter)) {
+        if (index == null || !index.pushesDown(session)) {
             super.find(session, conditions);
             return;
         }
-        prepare(session, conditions);
-        if (!isAlwaysFalse()) {
-            found = index.findFor(filter, session, getStart(), getEnd());
+        if (plan == null) {
+            plan = new SearchPlan(filter, reverse, conditions.size(), index.layout(), namedColumns);
+            lookups = reverse ? null : JoinLookups.of(filter, index, conditions);
+            firstRows = plan.isFirstTable() && isOneRange ? FirstRows.of(filter, index, conditions) : null;
         }
+        Matches matches = lookups == null ? null : lookups.find(session, plan, usedBefore);
+        if (matches != null) {
+            found = new MatchCursor(matches, () -> {
+                prepare(session, conditions);
+                return index.find(session, getStart(), getEnd(), plan.next(session, false, 0));
+            });
+            return;
+        }
+        prepare(session, conditions);
+        Object listed = isOneRange ? null : H2Fields.IN_COLUMN.get(this);
+        if (isAlwaysFalse() || listed instanceof Column[]) {
+            // After prepare(), H2's own next() searches for a list of rows.
+            return;
+        }
+        Search search = plan.next(session, listed == null, usedBefore);
+        if (listed instanceof Column column) {
+            found = new ListCursor(session, filter.getIndex(), listedValues(session, column), search);
+            return;
+        }
+        found = firstRows == null ? null : firstRows.find(session, getStart(), search, each -> open(session, each));
+        if (found == null) {
+            open(session, search);
+        }
+    }
+
+    private Cursor open(SessionLocal session, Search search) {
+        found = index.find(session, getStart(), getEnd(), search);
+        return found;
+    }
+
+    /** The values of IN, in the order of the search. */
+    private Iterator<Value> listedValues(SessionLocal session, Column column) {
+        Value[] list = (Value[]) H2Fields.IN_LIST.get(this);
+        ResultInterface result = (ResultInterface) H2Fields.IN_RESULT.get(this);
+        ArrayDeque<Value> values = new ArrayDeque<>(list == null ? List.of() : Arrays.asList(list));
+        while (list == null && result.next()) {
+            values.add(result.currentRow()[0]);
+        }
+        return values.stream()
+                .filter(value -> value != ValueNull.INSTANCE)
+                .map(value -> column.convert(session, value))
+                .iterator();
     }
 
     static boolean isOneRange(ArrayList<IndexCondition> conditions) {
@@ -76,7 +148,16 @@ public class PushdownCursor extends IndexCursor {
 
     @Override
     public boolean next() {
-        return found == null ? super.next() : found.next();
+        if (found == null) {
+            return super.next();
+        }
+        if (found.next()) {
+            taken += taken < Integer.MAX_VALUE ? 1 : 0;
+            return true;
+        }
+        usedBefore = taken > 0 ? 0 : usedBefore;
+        taken = 0;
+        return false;
     }
 
     @Override
@@ -87,5 +168,16 @@ public class PushdownCursor extends IndexCursor {
     @Override
     public SearchRow getSearchRow() {
         return found == null ? super.getSearchRow() : found.getSearchRow();
+    }
+
+    @Override
+    public List<Row> ahead(int count) {
+        List<Row> rows = found instanceof RowsAhead cursor ? cursor.ahead(count) : List.of();
+        if (lookups == null || rows.size() == count) {
+            return rows;
+        }
+        List<Row> all = new ArrayList<>(rows);
+        lookups.addAhead(filter.getSession(), all, count);
+        return all;
     }
 }

@@ -1,16 +1,47 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import java.util.List;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
+import org.h2.result.Row;
 import org.h2.result.SearchRow;
-import org.h2.table.TableFilter;
+import org.h2.value.Value;
 
 /** An index that can use the query for which it is searched. */
 public interface PushdownIndex {
+    /** A cursor that can show its next rows, so that a join reads their inner rows together. */
+    interface RowsAhead {
+        /** Up to so many rows that the cursor will return next. */
+        List<Row> ahead(int count);
+    }
+
+    /** @param isComplete false if these are only the first rows */
+    record Matches(List<Row> rows, boolean isComplete) {
+        public static final Matches NONE = new Matches(List.of(), true);
+    }
+
+    /** False if the session leaves all searches to H2. */
+    boolean pushesDown(SessionLocal session);
+
+    /** Whether the rows are in this process, where a read needs no request. */
+    boolean isLocal();
+
+    /** Null if the index consists of the rows. */
+    EntryLayout layout();
+
     /**
-     * Like an ascending {@link org.h2.index.Index#find}. The cursor may omit rows and columns that the query does not need.
+     * Like {@link org.h2.index.Index#find}. The cursor may omit rows and columns that the query does not need.
      *
-     * @param filter the first table of a query that locks no rows
+     * @param start the bound that comes first in the index, also for a reverse search
      */
-    Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last);
+    Cursor find(SessionLocal session, SearchRow start, SearchRow end, Search search);
+
+    /**
+     * Searches for several keys with a few requests.
+     *
+     * @param keys each has the values of the same first columns: not NULL, and of the column's type or both integers
+     * @return the matches of the first keys, at least of one; null if each key needs its own search
+     */
+    List<Matches> findAll(SessionLocal session, List<Value[]> keys, Search search);
 }

@@ -6,10 +6,14 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
+import org.flotilladb.engine.internal.codec.EntryLayout;
+import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.ExpressionVisitor;
 import org.h2.expression.Operation0;
 import org.h2.expression.Operation1;
 import org.h2.expression.Operation1_2;
@@ -17,8 +21,11 @@ import org.h2.expression.Operation2;
 import org.h2.expression.OperationN;
 import org.h2.expression.Rownum;
 import org.h2.expression.aggregate.Aggregate;
+import org.h2.expression.aggregate.AggregateType;
 import org.h2.expression.condition.CompareLike;
+import org.h2.result.SortOrder;
 import org.h2.table.TableFilter;
+import org.h2.value.Value;
 
 /** Compiles the part of a query that a scan of its first table can do. An object is for one execution. */
 final class QueryCompiler {
@@ -49,19 +56,40 @@ final class QueryCompiler {
         return filter.getJoin() == null && filter.getJoinCondition() == null && filter.getFilterCondition() == null;
     }
 
-    /** Returns null unless a program can compute the condition, the groups and all aggregates. */
-    GroupedQuery grouped() {
+    /**
+     * Returns null unless a program can compute the condition, the groups and all aggregates.
+     *
+     * @param entries null for a program that reads rows
+     */
+    GroupedQuery grouped(EntryLayout entries) {
         if (!select.isGroupQuery() || select.isWindowQuery() || !hasOneTable()) {
             return null;
         }
         try {
-            return compileGroups();
+            require(entries == null || areIn(entries), "a column that the entries lack");
+            return compileGroups(entries);
         } catch (UnsupportedProgramException e) {
             return null;
         }
     }
 
-    private GroupedQuery compileGroups() {
+    /** The scale of a number does not matter to a condition. H2 reads the row of each group's first entry to check it, so there may be only one. */
+    private boolean areIn(EntryLayout entries) {
+        BitSet returned = new BitSet();
+        BitSet all = new BitSet();
+        boolean areKnown = addReturnedColumns(returned) && addConditionColumns(all);
+        all.or(returned);
+        boolean hasOneGroup = H2Fields.GROUP_INDEX.get(select) == null;
+        return areKnown
+                && all.stream().allMatch(column -> {
+                    Fidelity fidelity = entries.fidelity(column);
+                    return filter.getTable().getColumn(column).getType().getValueType() != Value.ENUM
+                            && (fidelity == Fidelity.EXACT
+                                    || (fidelity == Fidelity.EQUAL && hasOneGroup && !returned.get(column)));
+                });
+    }
+
+    private GroupedQuery compileGroups(EntryLayout entries) {
         List<Expression> all = select.getExpressions();
         int[] groupIndex = (int[]) H2Fields.GROUP_INDEX.get(select);
         List<RowExpression> groupBy = new ArrayList<>();
@@ -82,8 +110,14 @@ final class QueryCompiler {
                     "an expression that may differ within a group");
         }
         List<RowAggregate> aggregates = functions.stream().map(this::aggregate).toList();
-        ScanProgram program =
-                new ScanProgram(condition(select.getCondition()), usedColumns(), true, groupBy, aggregates);
+        ScanProgram program = new ScanProgram(
+                condition(select.getCondition()),
+                entries == null ? usedColumns() : null,
+                true,
+                groupBy,
+                aggregates,
+                entries,
+                null);
         require(
                 !program.mayDivideGroups() || aggregates.stream().noneMatch(RowAggregate::dependsOnOrder),
                 "a MIN or MAX that depends on the order of the groups");
@@ -128,20 +162,46 @@ final class QueryCompiler {
         };
     }
 
-    /** Returns null if a program could omit neither rows nor columns. */
-    ScanProgram filtered() {
+    /**
+     * Returns null if a program could omit neither rows nor columns.
+     *
+     * @param topCount as in {@link Search}
+     */
+    ScanProgram filtered(int topCount) {
         RowExpression condition;
+        RowOrder order = null;
         try {
             // In a join, H2 checks the conditions on the first table before it reads the others.
             condition = condition(hasOneTable() ? select.getCondition() : filter.getFilterCondition());
+            order = topCount == 0 ? null : order(topCount);
         } catch (UnsupportedProgramException e) {
             // A part of the condition could omit a row for which another part fails in H2.
             condition = ScanProgram.ALL_ROWS;
         }
         BitSet columns = hasOneTable() ? usedColumns() : null;
-        return condition == ScanProgram.ALL_ROWS && columns == null
-                ? null
-                : new ScanProgram(condition, columns, false, List.of(), List.of());
+        try {
+            return condition == ScanProgram.ALL_ROWS && columns == null && order == null
+                    ? null
+                    : new ScanProgram(condition, columns, false, List.of(), List.of(), null, order);
+        } catch (UnsupportedProgramException e) {
+            return null;
+        }
+    }
+
+    /** Returns null if a program cannot sort the rows. */
+    private RowOrder order(int count) {
+        SortOrder order = select.getSortOrder();
+        int[] sortTypes = order.getSortTypesWithNullOrdering();
+        List<RowOrder.Key> keys = new ArrayList<>();
+        try {
+            for (int position : order.getQueryColumnIndexes()) {
+                keys.add(new RowOrder.Key(
+                        expressions.compile(select.getExpressions().get(position)), sortTypes[keys.size()]));
+            }
+            return new RowOrder(keys, count);
+        } catch (UnsupportedProgramException e) {
+            return null;
+        }
     }
 
     private RowExpression condition(Expression condition) {
@@ -153,9 +213,52 @@ final class QueryCompiler {
     /** The columns that H2 may read; null if these are all, or if that is uncertain. */
     private BitSet usedColumns() {
         BitSet used = new BitSet();
-        boolean areKnown = (select.getCondition() == null || addColumns(select.getCondition(), used))
-                && select.getExpressions().stream().allMatch(expression -> addColumns(expression, used));
+        boolean areKnown = addConditionColumns(used) && addReturnedColumns(used);
         return areKnown && used.cardinality() < filter.getTable().getColumns().length ? used : null;
+    }
+
+    private boolean addConditionColumns(BitSet used) {
+        return select.getCondition() == null || addColumns(select.getCondition(), used);
+    }
+
+    private boolean addReturnedColumns(BitSet used) {
+        return select.getExpressions().stream().allMatch(expression -> addColumns(expression, used));
+    }
+
+    /** Whether each row of the result consists of columns of one row and constants, and the condition may be checked twice. */
+    boolean returnsPlainRows() {
+        return hasOneTable()
+                && !select.isGroupQuery()
+                && !select.isWindowQuery()
+                && !select.isAnyDistinct()
+                && LockOrderCursor.isRepeatable(select.getCondition())
+                && select.getExpressions().stream()
+                        .map(Expression::getNonAliasExpression)
+                        .allMatch(each -> each.isConstant() || expressions.storedColumn(each) >= 0);
+    }
+
+    /** The columns that decide whether the query has a row; null if that is uncertain. */
+    BitSet columnsThatDecideExistence() {
+        BitSet used = new BitSet();
+        return returnsPlainRows() && addConditionColumns(used) ? used : null;
+    }
+
+    /** The columns of the query, if a second row with the same values in them cannot change its result. Otherwise null. */
+    BitSet columnsOfDistinctRows() {
+        BitSet used = new BitSet();
+        Predicate<Expression> ignoresDuplicates = leaf -> leaf instanceof Aggregate function
+                ? function.getAggregateType() != AggregateType.COUNT_ALL
+                        && H2Fields.IS_DISTINCT.isSet(function)
+                        && function.getSubexpression(0).isEverything(ExpressionVisitor.QUERY_COMPARABLE_VISITOR)
+                : !(leaf instanceof Rownum);
+        boolean suits = hasOneTable()
+                && !select.isWindowQuery()
+                && addConditionColumns(used)
+                && addReturnedColumns(used)
+                && select.isEverything(ExpressionVisitor.DETERMINISTIC_VISITOR)
+                && LockOrderCursor.isRepeatable(select.getCondition())
+                && select.getExpressions().stream().allMatch(each -> allLeaves(each, ignoresDuplicates));
+        return suits ? used : null;
     }
 
     private boolean addColumns(Expression expression, BitSet used) {
@@ -168,7 +271,10 @@ final class QueryCompiler {
             if (column >= 0) {
                 used.set(column);
             }
-            return column >= 0 || leaf instanceof Operation0;
+            boolean isOfOuterQuery = leaf instanceof ExpressionColumn reference
+                    && reference.getTableFilter() != null
+                    && reference.getTableFilter().getSelect() != select;
+            return column >= 0 || isOfOuterQuery || leaf instanceof Operation0;
         });
     }
 

@@ -11,7 +11,7 @@ import org.h2.value.Value;
 import org.h2.value.ValueNull;
 
 /** The columns of one encoded row after another. A column is located and decoded when a program needs it. Not thread-safe. */
-final class RowColumns {
+class RowColumns {
     private static final int FIRST_COLUMNS = 16;
 
     private byte[] bytes;
@@ -25,7 +25,7 @@ final class RowColumns {
     private int decodedColumn;
     private Value decoded;
 
-    void moveTo(byte[] row) {
+    void moveTo(byte[] key, byte[] row) {
         bytes = row;
         in = new RowReader(row);
         storedCount = RowCodec.readHead(in);

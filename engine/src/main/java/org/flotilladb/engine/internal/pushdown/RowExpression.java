@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.pushdown;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowReader;
@@ -36,7 +37,10 @@ final class RowExpression {
         IS_NULL,
         NOT,
         AND,
-        OR
+        OR,
+        /** The second operand is a constant, see {@link LikePattern}. */
+        LIKE,
+        ILIKE
     }
 
     /** The type of a column whose values a program can only copy and test for NULL. */
@@ -54,6 +58,7 @@ final class RowExpression {
     private final RowExpression[] operands;
     private final int nodeCount;
     private final int depth;
+    private final LikePattern pattern;
 
     private RowExpression(Operator operator, int type, int column, Value constant, List<RowExpression> operands) {
         this.operator = operator;
@@ -61,6 +66,9 @@ final class RowExpression {
         this.column = column;
         this.constant = constant;
         this.operands = operands.toArray(new RowExpression[0]);
+        this.pattern = operator == Operator.LIKE || operator == Operator.ILIKE
+                ? new LikePattern(operands.get(1).constant.getString(), operator == Operator.ILIKE)
+                : null;
         int nodes = 1;
         int below = 0;
         for (RowExpression operand : operands) {
@@ -100,6 +108,11 @@ final class RowExpression {
                 count == 2 && type == Value.BOOLEAN && (haveOneType(operands) || areNumbers(operands));
             // H2 converts a list to one type, which may round if the list has floating-point numbers.
             case IN -> count >= 2 && type == Value.BOOLEAN && (haveOneType(operands) || areExact(operands));
+            case LIKE, ILIKE ->
+                count == 2
+                        && type == Value.BOOLEAN
+                        && operands.get(1).isConstant()
+                        && operands.stream().allMatch(each -> each.type == Value.VARCHAR);
             case IS_NULL -> count == 1 && type == Value.BOOLEAN;
             case NOT -> count == 1 && type == Value.BOOLEAN && operands.get(0).isCondition();
             case AND, OR ->
@@ -142,6 +155,10 @@ final class RowExpression {
         return type == Value.BOOLEAN || type == Value.NULL;
     }
 
+    boolean hasLike() {
+        return pattern != null || Arrays.stream(operands).anyMatch(RowExpression::hasLike);
+    }
+
     boolean isConstant() {
         return operator == Operator.CONSTANT;
     }
@@ -157,6 +174,7 @@ final class RowExpression {
             case EQUAL, LESS, NOT_DISTINCT -> compare(operands[0].evaluate(row), operands[1].evaluate(row));
             case IN -> isInList(row);
             case IS_NULL -> ValueBoolean.get(operands[0].isNull(row));
+            case LIKE, ILIKE -> isLike(operands[0].evaluate(row));
             case NOT -> negate(operands[0].evaluate(row));
             case AND -> combine(row, ValueBoolean.FALSE);
             case OR -> combine(row, ValueBoolean.TRUE);
@@ -206,6 +224,10 @@ final class RowExpression {
             result = combine(result, compare(wanted, operands[i].evaluate(row)), ValueBoolean.TRUE);
         }
         return result;
+    }
+
+    private Value isLike(Value text) {
+        return text == ValueNull.INSTANCE ? text : ValueBoolean.get(pattern.matches(text.getString()));
     }
 
     private static Value negate(Value condition) {

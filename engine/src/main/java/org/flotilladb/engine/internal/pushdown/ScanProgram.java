@@ -5,6 +5,7 @@ import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramExceptio
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.engine.Constants;
@@ -17,25 +18,38 @@ import org.h2.value.ValueBoolean;
  * @param filter rows for which it is not TRUE are omitted
  * @param columns the columns of the returned rows, the others are NULL; null for all
  * @param isGrouped whether only the first row of each group is returned, with the aggregates of the other rows
+ * @param entries null unless the scan reads index entries, which are returned whole
+ * @param order null unless only the first rows in this order are returned, in any order
  */
 record ScanProgram(
         RowExpression filter,
         BitSet columns,
         boolean isGrouped,
         List<RowExpression> groupBy,
-        List<RowAggregate> aggregates) {
+        List<RowAggregate> aggregates,
+        EntryLayout entries,
+        RowOrder order) {
     static final RowExpression ALL_ROWS = RowExpression.constant(ValueBoolean.TRUE);
     static final int MAX_BYTES = 16 << 10;
 
-    private static final int FORMAT = 1;
+    /** Adds LIKE, index entries and orders. */
+    static final int NEWEST_FORMAT = 2;
+
     private static final int PROJECTS = 1;
     private static final int GROUPS = 2;
+    private static final int READS_ENTRIES = 4;
+    private static final int SORTS = 8;
 
     ScanProgram {
         require(filter.isCondition(), "a filter that is no condition");
         require(isGrouped || (groupBy.isEmpty() && aggregates.isEmpty()), "aggregates without groups");
         require(columns == null || columns.length() <= Constants.MAX_COLUMNS, "an invalid column number");
+        require(entries == null || columns == null, "a projection of index entries");
+        require(order == null || !isGrouped, "an order of groups");
         int nodeCount = filter.nodeCount();
+        for (RowOrder.Key key : order == null ? List.<RowOrder.Key>of() : order.keys()) {
+            nodeCount += key.value().nodeCount();
+        }
         for (RowExpression key : groupBy) {
             nodeCount += key.nodeCount();
         }
@@ -43,6 +57,24 @@ record ScanProgram(
             nodeCount += aggregate.argument().nodeCount();
         }
         require(nodeCount <= RowExpression.MAX_NODES, "too many expressions");
+    }
+
+    /** A program for rows, without an order. */
+    ScanProgram(
+            RowExpression filter,
+            BitSet columns,
+            boolean isGrouped,
+            List<RowExpression> groupBy,
+            List<RowAggregate> aggregates) {
+        this(filter, columns, isGrouped, groupBy, aggregates, null, null);
+    }
+
+    /** The oldest format that can express the program. */
+    int format() {
+        boolean hasLike = filter.hasLike()
+                || groupBy.stream().anyMatch(RowExpression::hasLike)
+                || aggregates.stream().anyMatch(each -> each.argument().hasLike());
+        return hasLike || entries != null || order != null ? NEWEST_FORMAT : 1;
     }
 
     /** Whether the result of the query may depend on the order in which the groups receive their rows. */
@@ -57,8 +89,11 @@ record ScanProgram(
 
     byte[] encode() {
         RowWriter out = new RowWriter();
-        out.write(FORMAT);
-        out.write((columns == null ? 0 : PROJECTS) | (isGrouped ? GROUPS : 0));
+        out.write(format());
+        out.write((columns == null ? 0 : PROJECTS)
+                | (isGrouped ? GROUPS : 0)
+                | (entries == null ? 0 : READS_ENTRIES)
+                | (order == null ? 0 : SORTS));
         filter.encode(out);
         if (columns != null) {
             out.block(columns.toByteArray());
@@ -67,6 +102,12 @@ record ScanProgram(
         groupBy.forEach(key -> key.encode(out));
         out.number(aggregates.size());
         aggregates.forEach(aggregate -> aggregate.encode(out));
+        if (entries != null) {
+            entries.encode(out);
+        }
+        if (order != null) {
+            order.encode(out);
+        }
         return out.toBytes();
     }
 
@@ -74,9 +115,10 @@ record ScanProgram(
     static ScanProgram decode(byte[] bytes) {
         require(bytes.length <= MAX_BYTES, "too many bytes");
         RowReader in = new RowReader(bytes);
-        require(in.next() == FORMAT, "an unknown format");
+        int format = in.next();
+        require(format >= 1 && format <= NEWEST_FORMAT, "an unknown format");
         int flags = in.next();
-        require(flags <= (PROJECTS | GROUPS), "unknown flags");
+        require(flags <= (PROJECTS | GROUPS | READS_ENTRIES | SORTS), "unknown flags");
         RowExpression filter = RowExpression.decode(in);
         BitSet columns = (flags & PROJECTS) == 0 ? null : BitSet.valueOf(in.block());
         List<RowExpression> groupBy = new ArrayList<>();
@@ -87,7 +129,9 @@ record ScanProgram(
         for (int left = in.count(); left > 0; left--) {
             aggregates.add(RowAggregate.decode(in));
         }
+        EntryLayout entries = (flags & READS_ENTRIES) == 0 ? null : EntryLayout.decode(in);
+        RowOrder order = (flags & SORTS) == 0 ? null : RowOrder.decode(in);
         require(in.position() == bytes.length, "bytes after the end");
-        return new ScanProgram(filter, columns, (flags & GROUPS) != 0, groupBy, aggregates);
+        return new ScanProgram(filter, columns, (flags & GROUPS) != 0, groupBy, aggregates, entries, order);
     }
 }

@@ -5,7 +5,10 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.function.Function;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
@@ -24,6 +27,8 @@ public final class ScanPushdown {
     private static final int MAX_SORTED_ROWS = 32_768;
 
     private static final int MAX_SORTED_BYTES = 4 << 20;
+
+    private static final int ALL_ROWS = Integer.MAX_VALUE;
 
     private static final ScanProgram COUNT_ROWS =
             new ScanProgram(ScanProgram.ALL_ROWS, new BitSet(), true, List.of(), List.of(RowAggregate.COUNT_ALL));
@@ -46,14 +51,18 @@ public final class ScanPushdown {
         this.mark = mark;
     }
 
-    /** The first row of each group, or null if the query does not allow it. Only H2 may move the cursor. */
-    public KeyCursor groups(TableFilter filter) {
-        GroupedQuery query = compileGroups(filter);
+    /**
+     * The first row or entry of each group, or null if the query does not allow it. Only H2 may move the cursor.
+     *
+     * @param entries null if the range consists of rows
+     */
+    public KeyCursor groups(TableFilter filter, EntryLayout entries) {
+        GroupedQuery query = compileGroups(filter, entries);
         return query == null ? null : new QueryFeed(session, run(query.program())::next, query);
     }
 
-    private GroupedQuery compileGroups(TableFilter filter) {
-        return filter.getSelect().isGroupQuery() ? new QueryCompiler(session, filter).grouped() : null;
+    private GroupedQuery compileGroups(TableFilter filter, EntryLayout entries) {
+        return filter.getSelect().isGroupQuery() ? new QueryCompiler(session, filter).grouped(entries) : null;
     }
 
     /**
@@ -63,7 +72,7 @@ public final class ScanPushdown {
      * @param decode decodes the value of a row
      */
     public KeyCursor groupsInOrderOf(Index index, TableFilter filter, Function<byte[], SearchRow> decode) {
-        GroupedQuery query = compileGroups(filter);
+        GroupedQuery query = compileGroups(filter, null);
         if (query == null || query.program().dependsOnOrder()) {
             return null;
         }
@@ -87,13 +96,39 @@ public final class ScanPushdown {
     }
 
     /** The rows that may meet the condition, with the columns that the query uses. Null if no Store can omit anything. */
-    public KeyCursor filteredRows(TableFilter filter) {
+    public KeyCursor filteredRows(Search search) {
         if (!transaction.canEvaluate(start, end)) {
             return null;
         }
-        ScanProgram program = new QueryCompiler(session, filter).filtered();
-        ResultCursor results = program == null ? null : atStores(program);
+        ScanProgram program = new QueryCompiler(session, search.filter()).filtered(search.topCount());
+        ResultCursor results =
+                program == null ? null : atStores(program, program.order() == null ? search.keyCount() : ALL_ROWS);
         return results == null ? null : new QueryFeed(session, rowsOf(results)::next, null);
+    }
+
+    /**
+     * Adds the first keys with each prefix to the list of that prefix, each followed by its value. Returns false if the Stores cannot do this.
+     *
+     * @param found has the prefixes, which are in the range
+     */
+    public boolean addKeysWithPrefixes(NavigableMap<byte[], List<byte[]>> found, int maxKeys) {
+        byte[] program = PrefixRun.encode(found.keySet(), maxKeys);
+        if (program.length > PrefixRun.MAX_BYTES
+                || transaction.programFormat() < PrefixRun.FORMAT
+                || !transaction.canEvaluate(start, end)) {
+            return false;
+        }
+        ResultRows rows = rowsOf(transaction.evaluate(start, end, program, ALL_ROWS));
+        for (ResultRow row = rows.next(); row != null; row = rows.next()) {
+            // Each request counts anew, and a Store may also answer with all keys.
+            Map.Entry<byte[], List<byte[]>> prefix = found.floorEntry(row.key());
+            if (PrefixRun.compare(row.key(), prefix.getKey()) == 0
+                    && prefix.getValue().size() < 2 * maxKeys) {
+                prefix.getValue().add(row.key());
+                prefix.getValue().add(row.value());
+            }
+        }
+        return true;
     }
 
     public long countRows() {
@@ -107,7 +142,7 @@ public final class ScanPushdown {
     }
 
     private ResultRows run(ScanProgram program) {
-        ResultCursor results = transaction.canEvaluate(start, end) ? atStores(program) : null;
+        ResultCursor results = transaction.canEvaluate(start, end) ? atStores(program, ALL_ROWS) : null;
         if (results == null) {
             ReadExplanations.notePushdown(table, "aggregated during the scan");
             results = new LocalEvaluation(program, scanFrom(start));
@@ -115,8 +150,11 @@ public final class ScanPushdown {
         return rowsOf(results);
     }
 
-    /** Returns null if the Stores would reject the program because of the size of its constants. */
-    private ResultCursor atStores(ScanProgram program) {
+    /** Returns null if the Stores would reject the program because of its format or the size of its constants. */
+    private ResultCursor atStores(ScanProgram program, int limitHint) {
+        if (program.format() > transaction.programFormat()) {
+            return null;
+        }
         byte[] encoded = program.encode();
         try {
             ScanProgram.decode(encoded);
@@ -124,8 +162,10 @@ public final class ScanPushdown {
             return null;
         }
         ReadExplanations.notePushdown(
-                table, program.isGrouped() ? "aggregated at the Stores" : "filtered at the Stores");
-        return transaction.evaluate(start, end, encoded, program.isGrouped());
+                table,
+                (program.isGrouped() ? "aggregated" : program.order() != null ? "sorted" : "filtered")
+                        + " at the Stores");
+        return transaction.evaluate(start, end, encoded, limitHint);
     }
 
     private ResultRows rowsOf(ResultCursor results) {

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.session;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -14,13 +15,18 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null);
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null, null);
 
     /**
      * @param reads how earlier executions have read; null unless the statement is a query
+     * @param results null unless the statement only reads
      * @param values null for an operation without a text
      */
-    record Known(StatementDescription description, NewestReadExecutor.ReadHistory reads, EarlyValues values) {}
+    record Known(
+            StatementDescription description,
+            NewestReadExecutor.ReadHistory reads,
+            LargeResults results,
+            EarlyValues values) {}
 
     private final JdbcConnection h2;
     private final SessionLocal session;
@@ -64,7 +70,11 @@ final class KnownStatements {
         }
         StatementDescription description = StatementAnalyzer.describe(h2, sql);
         boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
-        Known known = new Known(description, isQuery ? new NewestReadExecutor.ReadHistory() : null, new EarlyValues());
+        Known known = new Known(
+                description,
+                isQuery ? new NewestReadExecutor.ReadHistory() : null,
+                description.onlyReads() ? new LargeResults() : null,
+                new EarlyValues());
         // The analyzer may have extended the search path and restored it.
         sessionId = session.getModificationId();
         lastSql = sql;

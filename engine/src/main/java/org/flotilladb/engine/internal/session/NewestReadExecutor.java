@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
+import org.flotilladb.engine.internal.h2.QueryRunner;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -61,7 +62,8 @@ final class NewestReadExecutor {
     }
 
     /** Runs a query if it can read the newest versions. The caller has passed the gate. */
-    <T> Outcome<T> run(StatementDescription query, ReadHistory history, SqlWork<T> work) throws SQLException {
+    <T> Outcome<T> run(StatementDescription query, ReadHistory history, QueryRunner reader, SqlWork<T> work)
+            throws SQLException {
         if (!connection.mirror().keySpace().servesNewest()) {
             return Outcome.refused(RemoteReadReason.NO_NODE);
         }
@@ -79,17 +81,17 @@ final class NewestReadExecutor {
             history.pause--;
             return Outcome.refused(history.pauseReason);
         }
-        Outcome<T> outcome = attempt(history.readMode, work);
+        Outcome<T> outcome = attempt(reader, history.readMode, work);
         SessionState state = connection.state();
         if (outcome.refusal != null && state.newest().hasRead() && history.readMode == ReadMode.FEW_KEYS) {
             history.readMode = ReadMode.SNAPSHOT;
             if (state.newest().isRemote() || !mayPass(outcome.refusal)) {
                 return outcome;
             }
-            outcome = attempt(history.readMode, work);
+            outcome = attempt(reader, history.readMode, work);
         }
         for (int i = 0; i < MAX_RESTARTS && outcome.refusal == RemoteReadReason.ROW_CHANGED; i++) {
-            outcome = attempt(history.readMode, work);
+            outcome = attempt(reader, history.readMode, work);
         }
         if (outcome.refusal == null) {
             history.pauseAfter = 0;
@@ -116,12 +118,13 @@ final class NewestReadExecutor {
                         && (state.newest().hasRead() || !state.staleness().isAllowed()));
     }
 
-    private <T> Outcome<T> attempt(ReadMode readMode, SqlWork<T> work) throws SQLException {
+    private <T> Outcome<T> attempt(QueryRunner reader, ReadMode readMode, SqlWork<T> work) throws SQLException {
         SessionState state = connection.state();
         SessionLocal session = connection.session();
         boolean inside = state.inTransaction();
         boolean isLazy = session.isLazyQueryExecution();
         RunningCommand call = RunningCommand.beginCall();
+        RunningCommand.setReader(reader);
         try {
             if (isLazy) {
                 session.setLazyQueryExecution(false);

@@ -75,7 +75,7 @@ final class StatementRunner {
         if (query.description().has(Trait.EXPLAINS_EXECUTION)) {
             ReadExplanations.begin(null);
         }
-        return newest.run(query.description(), query.reads(), work);
+        return newest.run(query.description(), query.reads(), query.results(), work);
     }
 
     /**
@@ -126,8 +126,10 @@ final class StatementRunner {
         try (SequenceTurns.Turn turn = turn(statement.sequences());
                 CreateTableRights rights = rights(sql, statement);
                 FunctionPath path = functionPath(statement)) {
+            RunningCommand.setReader(known.results());
             return withLocks(statement, work);
         } finally {
+            RunningCommand.setReader(null);
             if (known.values() != null && !statement.has(Trait.SHOWS_SEQUENCES)) {
                 known.values().learnFrom(taken);
             }

@@ -55,6 +55,8 @@ public record StatementDescription(
         WRITES_IN_QUERY,
         /** It assigns a variable, or runs code that may have an effect. It must not run twice without need. */
         HAS_EFFECTS,
+        /** It calls a deterministic function that may run statements. */
+        PASSES_CONNECTION,
         /** It calls a function of the schema FLOTILLA. */
         CALLS_ADMIN_FUNCTION,
         SHOWS_SEQUENCES,
@@ -93,6 +95,11 @@ public record StatementDescription(
             }
         }
         return false;
+    }
+
+    /** Returns whether the text is one query that runs no other statements and has no effects. */
+    public boolean onlyReads() {
+        return kind == Kind.QUERY && needsTimestamp() == null && !has(Trait.PASSES_CONNECTION);
     }
 
     /** Returns why a query cannot read without a timestamp, or null if it only reads. */

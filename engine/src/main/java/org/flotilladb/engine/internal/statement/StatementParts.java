@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.statement;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -96,6 +97,9 @@ final class StatementParts {
             addSequence((Expression) part);
         } else if (hasEffects(part)) {
             traits.add(Trait.HAS_EFFECTS);
+        } else if (isJava(part)
+                && Arrays.stream(alias(part).getJavaMethods()).anyMatch(FunctionAlias.JavaMethod::hasConnectionParam)) {
+            traits.add(Trait.PASSES_CONNECTION);
         }
         generatesRows |= part instanceof TableFunction;
         readsSession |= part instanceof Variable
@@ -103,9 +107,15 @@ final class StatementParts {
     }
 
     private static boolean hasEffects(Object part) {
-        return part instanceof JavaFunction || part instanceof JavaTableFunction
-                ? !((FunctionAlias) H2Fields.FUNCTION_ALIAS.get(part)).isDeterministic()
-                : WITH_EFFECTS.contains(part.getClass());
+        return isJava(part) ? !alias(part).isDeterministic() : WITH_EFFECTS.contains(part.getClass());
+    }
+
+    private static boolean isJava(Object part) {
+        return part instanceof JavaFunction || part instanceof JavaTableFunction;
+    }
+
+    private static FunctionAlias alias(Object function) {
+        return (FunctionAlias) H2Fields.FUNCTION_ALIAS.get(function);
     }
 
     private void addTable(Table table) {

@@ -1,7 +1,10 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.List;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex;
+import org.flotilladb.engine.internal.pushdown.Search;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -13,6 +16,7 @@ import org.h2.result.SortOrder;
 import org.h2.table.Column;
 import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
+import org.h2.value.Value;
 
 /**
  * The index of a primary key whose value is the row number. It has no entries, and searches the rows themselves. Safe
@@ -52,8 +56,28 @@ final class DelegateIndex extends Index implements PushdownIndex {
     }
 
     @Override
-    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
-        return rows.findFor(filter, session, first, last);
+    public boolean pushesDown(SessionLocal session) {
+        return rows.pushesDown(session);
+    }
+
+    @Override
+    public boolean isLocal() {
+        return rows.isLocal();
+    }
+
+    @Override
+    public EntryLayout layout() {
+        return null;
+    }
+
+    @Override
+    public Cursor find(SessionLocal session, SearchRow start, SearchRow end, Search search) {
+        return rows.find(session, start, end, search);
+    }
+
+    @Override
+    public List<Matches> findAll(SessionLocal session, List<Value[]> keys, Search search) {
+        return rows.findAll(session, keys, search);
     }
 
     @Override

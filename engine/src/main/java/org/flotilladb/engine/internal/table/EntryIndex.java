@@ -4,8 +4,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.TreeMap;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.KeyCodec.NoBoundException;
@@ -14,10 +16,12 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex;
+import org.flotilladb.engine.internal.pushdown.ScanPushdown;
+import org.flotilladb.engine.internal.pushdown.Search;
+import org.flotilladb.engine.internal.pushdown.Search.RowUse;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.ReferenceCursor;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -33,17 +37,23 @@ import org.h2.value.Value;
 
 /**
  * An index with entries in the key space. The key of an entry has the encoded columns, followed by the row number
- * unless the entry must be unique. The value is the row number. A search reads the rows of the entries in batches. Safe
+ * unless the entry must be unique. The value is the row number. A search reads a row only if its entry lacks a column. Safe
  * for many threads.
  */
 public final class EntryIndex extends Index implements InsertChecks.Unique, PushdownIndex {
     private static final double COST_FACTOR = 10;
-    private static final int FIRST_BATCH = 16;
-    private static final int MAX_BATCH = 512;
+    /** Of several searches together, one with more entries continues alone. */
+    private static final int MAX_MATCHES = 64;
+
+    private static final int MAX_BATCH_ROWS = 2048;
 
     private final KeySpaceTable regionTable;
     private final byte[] prefix;
     private final KeyCodec codec;
+    private final EntryLayout keyLayout;
+    /** The same with the primary key; null until it is needed. Immutable, so threads may race. */
+    private EntryLayout numberedLayout;
+
     /** The state of all indexes whose keys depend on the order of texts. Null if this index does not depend on it. */
     private final TextIndexes texts;
     /** A part of the keys of all entries, see {@link TextIndexes}. */
@@ -67,6 +77,12 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
                         () -> !database.isStarting()
                                 && TextEntries.indexes(table.mirror().keeper()).isEmpty());
         this.prefix = CatalogKeys.index(table.mirror().databaseId(), table.physicalId(), id, generation);
+        this.keyLayout = codec.layout(prefix.length, columnIds, boundedColumns());
+    }
+
+    /** The keys of a unique index contain only its unique columns. */
+    private int boundedColumns() {
+        return uniqueColumnColumn > 0 ? uniqueColumnColumn : columns.length;
     }
 
     public long generation() {
@@ -259,9 +275,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     private byte[] bound(SessionLocal session, SearchRow row, boolean lower) {
         KeyBytes key = new KeyBytes(prefix);
         if (row != null) {
-            // The keys of a unique index contain only its unique columns.
-            int bounded = uniqueColumnColumn > 0 ? uniqueColumnColumn : columns.length;
-            for (int i = 0; i < bounded; i++) {
+            for (int i = 0; i < boundedColumns(); i++) {
                 Value value = row.getValue(columnIds[i]);
                 if (value == null) {
                     break;
@@ -285,44 +299,144 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
      */
     @Override
     public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
+        return find(session, reverse ? last : first, reverse ? first : last, Search.plain(reverse, 0));
+    }
+
+    @Override
+    public boolean pushesDown(SessionLocal session) {
+        return regionTable.rowIndex().pushesDown(session);
+    }
+
+    @Override
+    public boolean isLocal() {
+        return regionTable.rowIndex().isLocal();
+    }
+
+    /** A table gains and loses its primary key without a change of its other indexes. */
+    @Override
+    public EntryLayout layout() {
+        int main = regionTable.getMainIndexColumn();
+        if (main < 0) {
+            return keyLayout;
+        }
+        EntryLayout known = numberedLayout;
+        if (known == null || !known.isRowNumber(main)) {
+            known = keyLayout.withRowNumber(main, regionTable.getColumn(main).getType());
+            numberedLayout = known;
+        }
+        return known;
+    }
+
+    @Override
+    public Cursor find(SessionLocal session, SearchRow first, SearchRow last, Search search) {
         checkUsable();
         try {
-            byte[] start = bound(session, reverse ? last : first, true);
-            byte[] end = bound(session, reverse ? first : last, false);
+            byte[] start = bound(session, first, true);
+            byte[] end = bound(session, last, false);
             if (end != null && Arrays.compareUnsigned(start, end) >= 0) {
                 return new RowIndex.OneRow(null);
             }
-            return entries(session, start, end, reverse, 0);
+            boolean aggregates = search.filter() != null
+                    && search.filter().getSelect().isGroupQuery()
+                    && search.distinctColumns() == 0;
+            Cursor groups = aggregates ? groups(session, start, end, search.filter()) : null;
+            if (aggregates
+                    && groups == null
+                    && first == null
+                    && last == null
+                    && !(search.rowUse().isCovered() && isLocal())) {
+                groups = regionTable.rowIndex().findGroups(search.filter(), session, this);
+            }
+            return groups != null ? groups : entries(session, start, end, search);
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
     }
 
-    @Override
-    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
-        Cursor groups = null;
-        if (first == null && last == null && regionTable.mirror().pushesDown(session)) {
-            checkUsable();
-            try {
-                groups = regionTable.rowIndex().findGroups(filter, session, this);
-            } catch (KeySpaceException e) {
-                throw SqlErrorConverter.convert(e);
-            }
-        }
-        return groups != null ? groups : find(session, first, last, false);
+    /** Returns null unless a program can compute the groups from the entries. */
+    private Cursor groups(SessionLocal session, byte[] start, byte[] end, TableFilter filter) {
+        KeyTransaction transaction = regionTable.transaction(session);
+        long mark = regionTable.readsUpTo(session, transaction);
+        KeyCursor groups = new ScanPushdown(session, table, transaction, start, end, mark).groups(filter, layout());
+        return groups == null ? null : new EntryCursor(session, this, groups, mark, Search.ofEntries(false, 0));
     }
 
-    private Cursor entries(SessionLocal session, byte[] start, byte[] end, boolean reverse, int limit) {
+    private Cursor entries(SessionLocal session, byte[] start, byte[] end, Search search) {
         KeyTransaction transaction = regionTable.transaction(session);
-        long mark = regionTable.readsUpTo(session, regionTable.transaction(session));
-        boolean asksForRows =
-                !reverse && limit == 0 && mark < 0 && regionTable.mirror().pushesDown(session);
-        KeyCursor cursor = asksForRows
-                ? transaction.scanReferences(start, end, regionTable.rowsPrefix())
-                : transaction.scan(start, end, reverse, limit, mark);
-        Entries found = new Entries(session, cursor, mark, limit > 0 ? limit : FIRST_BATCH);
-        regionTable.state(session).joinReads.opened(found);
+        long mark = regionTable.readsUpTo(session, transaction);
+        boolean needsRows = search.rowUse() == RowUse.ALWAYS || search.rowUse() == RowUse.MOSTLY;
+        KeyCursor cursor = needsRows && !search.reverse() && mark < 0 && pushesDown(session)
+                ? transaction.scanReferences(start, end, regionTable.rowsPrefix(), search.keyCount())
+                : transaction.scan(start, end, search.reverse(), search.keyCount(), mark);
+        return new EntryCursor(session, this, cursor, mark, search);
+    }
+
+    @Override
+    public List<Matches> findAll(SessionLocal session, List<Value[]> keys, Search search) {
+        int columnCount = keys.get(0).length;
+        if (columnCount > boundedColumns() || hasDuplicates()) {
+            return null;
+        }
+        List<byte[]> prefixes = new ArrayList<>(keys.size());
+        keys.forEach(key -> prefixes.add(splitKey(session, key)));
+        int maxRows = search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES;
+        boolean isUnique = columnCount == uniqueColumnColumn;
+        try {
+            KeyTransaction transaction = regionTable.transaction(session);
+            long mark = regionTable.readsUpTo(session, transaction);
+            List<List<byte[]>> found = isUnique
+                    ? entriesAt(transaction, prefixes, mark)
+                    : entriesWith(session, transaction, prefixes, mark, maxRows);
+            return found == null
+                    ? null
+                    : matches(new EntryCursor(session, this, null, mark, search), found, isUnique ? 2 : maxRows);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
+    }
+
+    /** Returns for each key its entry, as the key followed by the value. */
+    private static List<List<byte[]>> entriesAt(KeyTransaction transaction, List<byte[]> keys, long mark) {
+        List<List<byte[]>> found = new ArrayList<>(keys.size());
+        for (byte[] value : transaction.getAll(keys, mark)) {
+            found.add(value == null ? List.of() : List.of(keys.get(found.size()), value));
+        }
         return found;
+    }
+
+    /** Returns for each prefix its first entries, or null if the Stores cannot search for them together. */
+    private List<List<byte[]>> entriesWith(
+            SessionLocal session, KeyTransaction transaction, List<byte[]> prefixes, long mark, int maxRows) {
+        TreeMap<byte[], List<byte[]>> found = new TreeMap<>(Arrays::compareUnsigned);
+        prefixes.forEach(each -> found.put(each, new ArrayList<>()));
+        ScanPushdown range =
+                new ScanPushdown(session, table, transaction, found.firstKey(), KeyBytes.after(found.lastKey()), mark);
+        return range.addKeysWithPrefixes(found, maxRows)
+                ? prefixes.stream().map(found::get).toList()
+                : null;
+    }
+
+    /** @param maxRows a search with so many entries may have more */
+    private static List<Matches> matches(EntryCursor source, List<List<byte[]>> found, int maxRows) {
+        List<Matches> all = new ArrayList<>();
+        List<EntryRow> batch = new ArrayList<>();
+        for (int i = 0; i < found.size() && batch.size() < MAX_BATCH_ROWS; i++) {
+            List<Row> rows = new ArrayList<>(found.get(i).size() / 2);
+            for (Iterator<byte[]> entry = found.get(i).iterator(); entry.hasNext(); ) {
+                EntryRow row = source.rowOf(entry.next(), entry.next());
+                batch.add(row);
+                rows.add(row);
+            }
+            all.add(new Matches(rows, rows.size() < maxRows));
+        }
+        if (!source.use.isCovered()) {
+            source.readRows(batch);
+            if (batch.stream().anyMatch(row -> row.stored == null)) {
+                return null;
+            }
+            all.forEach(matches -> matches.rows().replaceAll(row -> ((EntryRow) row).stored));
+        }
+        return all;
     }
 
     @Override
@@ -381,8 +495,9 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         checkUsable();
         byte[] start = new KeyBytes(prefix).add(KeyCodec.NOT_NULL).toBytes();
         try {
-            Cursor cursor = entries(session, start, KeyBytes.after(start), !first, 1);
-            return new RowIndex.OneRow(cursor.next() ? cursor.get() : null).onRow();
+            Search search = pushesDown(session) ? Search.ofEntries(!first, 1) : Search.plain(!first, 1);
+            Cursor cursor = entries(session, start, KeyBytes.after(start), search);
+            return new RowIndex.OneRow(cursor.next() ? (Row) cursor.getSearchRow() : null).onRow();
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
@@ -407,102 +522,5 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     @Override
     public long getRowCountApproximation(SessionLocal session) {
         return regionTable.getRowCountApproximation(session);
-    }
-
-    /** A cursor over entries. Reads their rows in batches, each larger than the one before. */
-    private final class Entries implements Cursor, JoinReadAhead.OuterRows {
-        private final SessionLocal session;
-        private final KeyCursor entries;
-        private final long mark;
-        private List<Row> batch = List.of();
-        private int at = -1;
-        private int batchSize;
-        private boolean ended;
-
-        Entries(SessionLocal session, KeyCursor entries, long mark, int firstBatch) {
-            this.session = session;
-            this.entries = entries;
-            this.mark = mark;
-            this.batchSize = firstBatch;
-        }
-
-        @Override
-        public Row get() {
-            return at >= 0 && at < batch.size() ? batch.get(at) : null;
-        }
-
-        @Override
-        public SearchRow getSearchRow() {
-            return get();
-        }
-
-        @Override
-        public boolean next() {
-            at++;
-            while (at >= batch.size()) {
-                if (ended) {
-                    return false;
-                }
-                fetch();
-                at = 0;
-            }
-            return true;
-        }
-
-        private void fetch() {
-            session.checkCanceled();
-            List<byte[]> keys = new ArrayList<>(batchSize);
-            List<byte[]> received = new ArrayList<>(batchSize);
-            List<byte[]> missing = new ArrayList<>(batchSize);
-            try {
-                while (keys.size() < batchSize) {
-                    if (!entries.next()) {
-                        ended = true;
-                        break;
-                    }
-                    byte[] key = regionTable.rowKey(KeyBytes.signedAt(entries.value(), 0));
-                    byte[] value = entries instanceof ReferenceCursor withRows ? withRows.referenced() : null;
-                    keys.add(key);
-                    received.add(value);
-                    if (value == null) {
-                        missing.add(key);
-                    }
-                }
-                batchSize = Math.min(MAX_BATCH, batchSize * 4);
-                Iterator<byte[]> fetched =
-                        regionTable.transaction(session).getAll(missing, mark).iterator();
-                List<Row> rows = new ArrayList<>(keys.size());
-                for (int i = 0; i < keys.size(); i++) {
-                    byte[] value = received.get(i) != null ? received.get(i) : fetched.next();
-                    if (value != null) {
-                        rows.add(regionTable.decode(session, regionTable.rowNumber(keys.get(i)), value));
-                    }
-                }
-                batch = rows;
-            } catch (KeySpaceException e) {
-                throw SqlErrorConverter.convert(e);
-            }
-        }
-
-        @Override
-        public boolean previous() {
-            throw DbException.getUnsupportedException("previous");
-        }
-
-        @Override
-        public Index index() {
-            return EntryIndex.this;
-        }
-
-        @Override
-        public Row row() {
-            return get();
-        }
-
-        @Override
-        public List<Row> ahead(int count) {
-            int from = Math.min(at + 1, batch.size());
-            return batch.subList(from, Math.min(from + count, batch.size()));
-        }
     }
 }

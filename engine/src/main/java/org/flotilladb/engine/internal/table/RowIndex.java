@@ -3,7 +3,9 @@ package org.flotilladb.engine.internal.table;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
@@ -11,6 +13,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
+import org.flotilladb.engine.internal.pushdown.Search;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -193,30 +196,54 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     /** For a reverse search, H2 passes the upper bound first. */
     @Override
     public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
-        SearchRow lower = reverse ? last : first;
-        SearchRow upper = reverse ? first : last;
+        return find(session, reverse ? last : first, reverse ? first : last, Search.plain(reverse, 0));
+    }
+
+    @Override
+    public boolean pushesDown(SessionLocal session) {
+        return regionTable.mirror().pushesDown(session);
+    }
+
+    @Override
+    public boolean isLocal() {
+        return regionTable.mirror().keySpace().isOfThisProcess();
+    }
+
+    @Override
+    public EntryLayout layout() {
+        return null;
+    }
+
+    @Override
+    public Cursor find(SessionLocal session, SearchRow start, SearchRow end, Search search) {
         try {
-            return find(session, bound(lower, true), bound(upper, false), reverse, 0);
+            return findRange(session, bound(start, true), bound(end, false), search);
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
     }
 
     @Override
-    public Cursor findFor(TableFilter filter, SessionLocal session, SearchRow first, SearchRow last) {
+    public List<Matches> findAll(SessionLocal session, List<Value[]> keys, Search search) {
+        List<byte[]> rowKeys = new ArrayList<>(keys.size());
+        keys.forEach(key -> rowKeys.add(regionTable.rowKey(key[0].getLong())));
         try {
-            return find(session, bound(first, true), bound(last, false), false, 0, filter);
+            KeyTransaction transaction = regionTable.transaction(session);
+            List<Matches> all = new ArrayList<>(keys.size());
+            for (byte[] value : transaction.getAll(rowKeys, regionTable.readsUpTo(session, transaction))) {
+                long number = keys.get(all.size())[0].getLong();
+                all.add(
+                        value == null
+                                ? Matches.NONE
+                                : new Matches(List.of(regionTable.decode(session, number, value)), true));
+            }
+            return all;
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
     }
 
-    Cursor find(SessionLocal session, Long from, Long to, boolean reverse, int limit) {
-        return find(session, from, to, reverse, limit, null);
-    }
-
-    /** @param filter as in {@link #findFor}, or null for all rows and columns */
-    private Cursor find(SessionLocal session, Long from, Long to, boolean reverse, int limit, TableFilter filter) {
+    private Cursor findRange(SessionLocal session, Long from, Long to, Search search) {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         if (from != null && from.equals(to)) {
@@ -225,7 +252,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
                 return new OneRow(locked);
             }
             byte[] value = mark < 0
-                    ? regionTable.state(session).joinReads.get(session, regionTable, this, transaction, from)
+                    ? regionTable.state(session).checks().get(transaction, regionTable.rowKey(from))
                     : transaction
                             .getAll(List.of(regionTable.rowKey(from)), mark)
                             .get(0);
@@ -239,17 +266,17 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
                 ? KeyBytes.after(regionTable.rowsPrefix())
                 : regionTable.rowKey(to + 1);
         KeyCursor filtered = null;
-        if (filter != null && regionTable.mirror().pushesDown(session)) {
+        if (search.filter() != null) {
             ScanPushdown pushdown = new ScanPushdown(session, regionTable, transaction, start, end, mark);
-            KeyCursor groups = pushdown.groups(filter);
+            KeyCursor groups = pushdown.groups(search.filter(), null);
             if (groups != null) {
                 return new Rows(session, groups);
             }
-            filtered = pushdown.filteredRows(filter);
+            filtered = pushdown.filteredRows(search);
         }
-        Rows rows = new Rows(session, filtered != null ? filtered : transaction.scan(start, end, reverse, limit, mark));
-        regionTable.state(session).joinReads.opened(rows);
-        return rows;
+        return new Rows(
+                session,
+                filtered != null ? filtered : transaction.scan(start, end, search.reverse(), search.keyCount(), mark));
     }
 
     /** The groups of all rows in the order of another index, or null if the caller must read that index. */
@@ -291,7 +318,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             boolean isSelectCommand) {
         // H2 asks for the cost of this index in each plan, before it chooses an index.
         if (filters != null && filters[filter].getTable() == table) {
-            PushdownCursor.install(filters[filter]);
+            PushdownCursor.install(filters[filter], allColumnsSet);
             regionTable.mirror().observer().plans(filters[filter]);
         }
         return COST_FACTOR
@@ -323,7 +350,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
 
     @Override
     public Cursor findFirstOrLast(SessionLocal session, boolean first) {
-        Cursor cursor = find(session, null, null, !first, 1);
+        Cursor cursor = findRange(session, null, null, Search.plain(!first, 1));
         return new OneRow(cursor.next() ? cursor.get() : null).onRow();
     }
 
@@ -400,7 +427,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     /** A cursor over a range of rows. Decodes a row when H2 asks for it. */
-    private final class Rows implements Cursor, JoinReadAhead.OuterRows {
+    private final class Rows implements Cursor, RowsAhead {
         private static final int MAX_BYTES_AHEAD = 1 << 20;
 
         private final SessionLocal session;
@@ -457,16 +484,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         @Override
         public boolean previous() {
             throw DbException.getUnsupportedException("previous");
-        }
-
-        @Override
-        public Index index() {
-            return RowIndex.this;
-        }
-
-        @Override
-        public Row row() {
-            return get();
         }
 
         @Override

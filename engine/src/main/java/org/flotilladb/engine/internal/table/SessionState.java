@@ -16,14 +16,12 @@ public final class SessionState extends SessionTransaction {
     private final KeyLocks locks = new KeyLocks(this, this::wrote);
     private final InsertChecks checks;
     private final TakenSequenceValues given;
-    final JoinReadAhead joinReads;
 
     SessionState(SessionMirror mirror, MirrorVersion catalog, SavepointPositions marks, TableNumbers numbers) {
         super(catalog, marks, numbers);
         this.mirror = mirror;
         this.given = new TakenSequenceValues(mirror);
         this.checks = new InsertChecks(this, locks, given);
-        this.joinReads = new JoinReadAhead(!catalog.keySpace().isOfThisProcess(), checks);
     }
 
     /** Returns the sequence values that the current statement has taken. */
@@ -47,18 +45,6 @@ public final class SessionState extends SessionTransaction {
         renewTimestamp();
     }
 
-    @Override
-    public void statementEnds(SessionLocal session, boolean succeeded) {
-        joinReads.clear();
-        super.statementEnds(session, succeeded);
-    }
-
-    @Override
-    public boolean endNewest() {
-        joinReads.clear();
-        return super.endNewest();
-    }
-
     /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */
     <T extends Table & StoredTable> void writes(SessionLocal session, T table) {
         writesBegin(session, table);
@@ -80,7 +66,7 @@ public final class SessionState extends SessionTransaction {
 
     @Override
     protected void readingBegins() {
-        joinReads.clear();
+
         locks.readingBegins();
     }
 

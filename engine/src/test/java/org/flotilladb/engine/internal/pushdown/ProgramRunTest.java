@@ -16,6 +16,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
+import org.flotilladb.engine.internal.codec.EntryLayout;
+import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
@@ -23,6 +25,10 @@ import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.RowEvaluator;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
+import org.h2.table.Column;
+import org.h2.table.IndexColumn;
+import org.h2.value.CompareMode;
+import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueInteger;
 import org.h2.value.ValueNumeric;
@@ -64,21 +70,50 @@ class ProgramRunTest {
     void damagedProgramIsRejectedOrRunsOnDamagedRows() {
         System.out.println("ProgramRunTest: -Dflotilla.seed=" + SEED);
         Random random = new Random(SEED);
+        IndexColumn[] columns = {
+            new IndexColumn(new Column("N", TypeInfo.TYPE_INTEGER)),
+            new IndexColumn(new Column("T", TypeInfo.TYPE_VARCHAR))
+        };
+        EntryLayout entries = new KeyCodec(columns, CompareMode.getInstance(null, 0)).layout(0, new int[] {0, 1}, 2);
+        RowOrder order = new RowOrder(List.of(new RowOrder.Key(TEXT, 0)), 2);
+        List<byte[]> programs = List.of(
+                PROGRAM.encode(),
+                new ScanProgram(like("%a_"), null, true, PROGRAM.groupBy(), PROGRAM.aggregates(), entries, null)
+                        .encode(),
+                new ScanProgram(like("a%"), null, false, List.of(), List.of(), null, order).encode(),
+                PrefixRun.encode(List.of(KEY, new byte[] {2}), 3));
         int accepted = 0;
         for (int i = 0; i < 20_000; i++) {
             RowEvaluator run;
             try {
-                run = ProgramRun.of(damaged(PROGRAM.encode(), random));
+                run = ProgramRun.of(damaged(programs.get(i % programs.size()), random));
             } catch (IllegalArgumentException e) {
                 continue;
             }
             accepted++;
             for (int j = 0; j < 10; j++) {
-                run.add(KEY, j % 2 == 0 ? row(j, "a") : damaged(row(j, "a"), random));
+                run.add(
+                        damaged(new byte[] {2, (byte) 0x81, 7, 2, 97, 0, 1}, random),
+                        j % 2 == 0 ? row(j, "a") : damaged(row(j, "a"), random));
             }
             ProgramResult.decode(run.result());
         }
         assertTrue(accepted > 100, accepted + " programs were valid");
+    }
+
+    private static RowExpression like(String pattern) {
+        return condition(Operator.LIKE, TEXT, RowExpression.constant(ValueVarchar.get(pattern)));
+    }
+
+    @Test
+    void rowForWhichLikeTakesLongIsLeftToTheClient() {
+        ScanProgram program = new ScanProgram(like("%" + "a".repeat(500) + "b"), null, false, List.of(), List.of());
+        RowEvaluator run = new ProgramRun(program);
+        run.add(KEY, row(1, "a".repeat(100)));
+        run.add(KEY, row(2, "a".repeat(10_000)));
+        assertEquals(1, ProgramResult.decode(run.result()).rows().size());
+        // A cluster with older nodes must not receive it.
+        assertEquals(List.of(1, 2), List.of(PROGRAM.format(), program.format()));
     }
 
     @Test

@@ -18,10 +18,12 @@ import org.flotilladb.region.store.common.RegionErrors;
  * rows that have passed their checks. Safe for use by many threads.
  */
 final class ProgramScans {
-    /** With {@link #MAX_PAGES}, limits a request to a few milliseconds. Other long reads wait for the same threads. */
+    /** With the next three, limits a request to a few milliseconds. Other long reads wait for the same threads. */
     private static final int PAGE_ROWS = 1024;
 
-    private static final int MAX_PAGES = 16;
+    private static final int MAX_PAGES = 1024;
+    private static final int MAX_ROWS = 16 * PAGE_ROWS;
+    private static final long MAX_BYTES = 16 << 20;
     private static final int PAGE_BYTES = 1 << 20;
 
     private final LocalReads reader;
@@ -58,21 +60,28 @@ final class ProgramScans {
 
     /** Returns the key from which the program has not seen the rows, or null at the end. */
     private byte[] run(RowProgram program, ScanRequest scan, byte[] start, byte[] end) {
-        int rowsLeft = scan.getLimit() <= 0 ? Integer.MAX_VALUE : scan.getLimit();
+        int rowsLeft = scan.getLimit() <= 0 ? MAX_ROWS : Math.min(scan.getLimit(), MAX_ROWS);
+        int pageRows = Math.min(program.pageRows(), PAGE_ROWS);
+        long bytesLeft = MAX_BYTES;
         byte[] from = start;
-        for (int pages = 0; pages < MAX_PAGES && rowsLeft > 0 && from != null; pages++) {
-            Page page = reader.scan(from, end, false, Math.min(rowsLeft, PAGE_ROWS), PAGE_BYTES, scan.getReadTs());
+        for (int pages = 0; pages < MAX_PAGES && rowsLeft > 0 && bytesLeft > 0 && from != null; pages++) {
+            Page page = reader.scan(from, end, false, Math.min(rowsLeft, pageRows), PAGE_BYTES, scan.getReadTs());
             if (page == Page.NOT_SERVED || page.locked() != null) {
                 break;
             }
             List<Pair> rows = page.rows();
             for (int i = 0; i < rows.size(); i++) {
+                bytesLeft -= rows.get(i).key().length + rows.get(i).value().length;
                 if (!program.add(rows.get(i).key(), rows.get(i).value())) {
                     return i + 1 < rows.size() ? rows.get(i + 1).key() : page.resumeKey();
                 }
             }
             rowsLeft -= rows.size();
             from = page.resumeKey();
+            byte[] wanted = from == null ? null : program.nextKey();
+            if (wanted != null && Arrays.compareUnsigned(wanted, from) > 0) {
+                from = Arrays.compareUnsigned(wanted, end) < 0 ? wanted : null;
+            }
         }
         return from;
     }

@@ -1,0 +1,82 @@
+package org.flotilladb.engine.internal.lob;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.ref.Cleaner;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A file that exists until it is closed or garbage collected. If the operating system allows it, the file is deleted immediately after it was
+ * opened, so that a killed process leaves no file. Safe for many threads.
+ */
+public final class TemporaryFile implements AutoCloseable {
+    /** If unused files may use more disk space than this, a garbage collection is requested to find them. */
+    private static final long COLLECT_ABOVE_BYTES = 2L << 30;
+
+    private static final AtomicLong ALL_BYTES = new AtomicLong();
+
+    /** Not a FileChannel, because the interrupt of one reading thread would close it for all. */
+    private final RandomAccessFile file;
+
+    private final AtomicLong sizeBytes = new AtomicLong();
+    private final Cleaner.Cleanable cleanable;
+
+    public TemporaryFile(String suffix) throws IOException {
+        if (ALL_BYTES.get() > COLLECT_ABOVE_BYTES) {
+            System.gc();
+        }
+        Path path = Files.createTempFile("flotilla-", suffix);
+        file = new RandomAccessFile(path.toFile(), "rw");
+        delete(path);
+        RandomAccessFile closing = file;
+        AtomicLong taken = sizeBytes;
+        cleanable = Unreachable.register(this, () -> close(closing, path, taken));
+    }
+
+    private static void close(RandomAccessFile file, Path path, AtomicLong taken) {
+        ALL_BYTES.addAndGet(-taken.get());
+        try {
+            file.close();
+        } catch (IOException e) {
+            // The operating system frees the space when the process ends.
+        }
+        delete(path);
+    }
+
+    private static void delete(Path path) {
+        try {
+            Files.deleteIfExists(path);
+        } catch (IOException e) {
+            // Windows cannot delete an open file.
+        }
+    }
+
+    public long sizeBytes() {
+        return sizeBytes.get();
+    }
+
+    public synchronized void append(byte[] bytes, int offset, int length) throws IOException {
+        file.seek(sizeBytes.get());
+        file.write(bytes, offset, length);
+        sizeBytes.addAndGet(length);
+        ALL_BYTES.addAndGet(length);
+    }
+
+    /** Reads {@code length} bytes, or those up to the end. Returns their number, or -1 at the end. */
+    public synchronized int read(long position, byte[] bytes, int offset, int length) throws IOException {
+        int count = (int) Math.min(length, sizeBytes.get() - position);
+        if (count <= 0) {
+            return -1;
+        }
+        file.seek(position);
+        file.readFully(bytes, offset, count);
+        return count;
+    }
+
+    @Override
+    public void close() {
+        cleanable.clean();
+    }
+}

@@ -1,0 +1,59 @@
+package org.flotilladb.engine.internal.pushdown;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.condition.Comparison;
+import org.h2.index.Index;
+import org.h2.index.IndexCondition;
+import org.h2.result.SortOrder;
+import org.h2.table.Column;
+import org.h2.table.IndexColumn;
+import org.h2.table.TableFilter;
+
+/** Compares the order of one range of an index with that of its query. H2 knows only the order of the index's first columns. Stateless. */
+final class IndexOrder {
+    private IndexOrder() {}
+
+    /**
+     * Returns by how many expressions of ORDER BY the range is sorted. The entries of an index are ordered by its columns, then by the row
+     * number. A column that has one value does not matter.
+     */
+    static int sortedKeys(TableFilter filter, List<IndexCondition> conditions, boolean reverse) {
+        Index index = filter.getIndex();
+        List<IndexColumn> columns =
+                new ArrayList<>(index.getIndexType().isScan() ? List.of() : List.of(index.getIndexColumns()));
+        int main = filter.getTable().getMainIndexColumn();
+        if (main >= 0) {
+            columns.add(new IndexColumn(filter.getTable().getColumn(main)));
+        }
+        columns.removeIf(each -> conditions.stream()
+                .anyMatch(condition -> condition.getCompareType() == Comparison.EQUAL
+                        && !condition.isCompoundColumns()
+                        && condition.getColumn() == each.column));
+        SortOrder order = filter.getSelect().getSortOrder();
+        int keys = 0;
+        while (keys < Math.min(columns.size(), order.getSortTypes().length)
+                && sorts(filter, columns.get(keys), reverse, keys)) {
+            keys++;
+        }
+        return keys;
+    }
+
+    private static boolean sorts(TableFilter filter, IndexColumn indexed, boolean reverse, int key) {
+        SortOrder order = filter.getSelect().getSortOrder();
+        Expression sorted = filter.getSelect()
+                .getExpressions()
+                .get(order.getQueryColumnIndexes()[key])
+                .getNonAliasExpression();
+        Column column = indexed.column;
+        int given =
+                filter.getSession().getDatabase().getDefaultNullOrdering().addExplicitNullOrdering(indexed.sortType);
+        int differences = order.getSortTypesWithNullOrdering()[key] ^ (reverse ? SortOrder.inverse(given) : given);
+        return sorted instanceof ExpressionColumn plain
+                && plain.getTableFilter() == filter
+                && plain.getColumn() == column
+                && (column.isNullable() ? differences : differences & SortOrder.DESCENDING) == 0;
+    }
+}
