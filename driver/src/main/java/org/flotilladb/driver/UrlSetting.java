@@ -169,7 +169,7 @@ enum UrlSetting {
             Scope.SESSION,
             Type.FLAG,
             "TRUE",
-            "Evaluate filters, projections and aggregates where the rows are stored. The results are the same"),
+            "Evaluate queries where the rows are stored, and read only the rows that they need. The results are the same"),
     STALENESS(
             Scope.SESSION,
             Type.TEXT,

@@ -100,8 +100,12 @@ final class MergedCursor implements KeyCursor {
             own = own.next() ? own : null;
         }
         boolean usedOneRow = pageAt <= 1;
-        while (pageAt < page.size() && Arrays.compareUnsigned(page.get(pageAt).key(), from) < 0) {
-            pageAt++;
+        skipInPage(from);
+        if (pageAt == page.size() && ahead != null && !usedOneRow) {
+            // The key is probably in the page that is already requested.
+            committed();
+            skipInPage(from);
+            usedOneRow = true;
         }
         if (pageAt == page.size() && !ended && Arrays.compareUnsigned(start, from) < 0) {
             start = from;
@@ -111,6 +115,12 @@ final class MergedCursor implements KeyCursor {
             pageRows = usedOneRow ? firstRows : pageRows;
         }
         return next();
+    }
+
+    private void skipInPage(byte[] from) {
+        while (pageAt < page.size() && Arrays.compareUnsigned(page.get(pageAt).key(), from) < 0) {
+            pageAt++;
+        }
     }
 
     private int compare(byte[] a, byte[] b) {

@@ -71,6 +71,7 @@ class LargeResultsTest {
                 "SELECT G, LISTAGG(N) FROM T GROUP BY G HAVING COUNT(*) > 1 ORDER BY 2",
                 "SELECT ID FROM T UNION ALL SELECT N FROM T ORDER BY 1",
                 "SELECT G FROM T UNION (SELECT ID FROM T EXCEPT SELECT G FROM T) UNION VALUES 1000",
+                "WITH RECURSIVE R(I, D) AS (VALUES (0, 0) UNION ALL SELECT ID, D + 1 FROM R, T WHERE I = D AND D < 2) SELECT * FROM R",
                 "SELECT A.ID, B.X FROM (SELECT * FROM T) A LEFT JOIN T B ON B.ID = A.G WHERE A.G IN (SELECT G FROM T) ORDER BY 2, 1"
             })
     void resultOnDiskHasTheSameRows(String sql) throws SQLException {

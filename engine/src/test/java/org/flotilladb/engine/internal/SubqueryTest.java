@@ -51,9 +51,11 @@ class SubqueryTest {
                 "INSERT INTO u SELECT id + 10, n FROM t WHERE n < (SELECT SUM(n) FROM t)",
                 "INSERT INTO u SELECT id + 10, n FROM t WHERE id + 10 NOT IN (SELECT id FROM u)",
                 "INSERT INTO u SELECT t.id + 10, d.n FROM t LEFT JOIN (SELECT SUM(n) AS n FROM u) d ON TRUE",
+                "SELECT n FROM t WHERE id IN (SELECT n FROM t)",
+                "SELECT n FROM t WHERE id > (SELECT MIN(n) FROM u)",
                 "MERGE INTO u USING t ON u.id = t.id WHEN NOT MATCHED THEN INSERT VALUES (t.id, (SELECT SUM(n) FROM u))"
             })
-    void writeRunsUncorrelatedSubqueryOnce(String sql) throws SQLException {
+    void statementRunsUncorrelatedSubqueryOnce(String sql) throws SQLException {
         run(session, "INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(11, 100)");
         CountingKeySpace counting = new CountingKeySpace(fixture.cluster.process());
         try (SqlDatabase database = SqlDatabases.open(counting, "main", Map.of())) {

@@ -1,8 +1,11 @@
 package org.flotilladb.sqltests.jdbc;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,15 +56,26 @@ class RemoteJoinsTest {
         assertTrue(requests < 30, requests + " requests");
     }
 
+    /** The first attempt fails at its second read, within the recursion. */
+    @Test
+    void recursiveQueryIsCompleteWhenItRunsAgain() throws SQLException {
+        try (PreparedStatement statement = database.flotilla.prepareStatement(
+                        "WITH RECURSIVE r(i) AS (SELECT id FROM small WHERE id = 1 UNION ALL SELECT id FROM r JOIN small ON id = i + 1 WHERE i < 5) SELECT COUNT(*) FROM r");
+                ResultSet rows = statement.executeQuery()) {
+            assertTrue(rows.next());
+            assertEquals(5, rows.getInt(1));
+        }
+    }
+
     @Test
     void joinsSeeOwnWritesAndMayReturnToTheirTables() throws SQLException {
         database.assertSame(
                 "SET AUTOCOMMIT OFF",
-                "UPDATE big SET v = 'mine' WHERE MOD(id, 33) = 0",
+                "UPDATE big SET v = 'mine' || id WHERE MOD(id, 33) = 0",
                 "DELETE FROM big WHERE MOD(id, 55) = 0",
                 "INSERT INTO big VALUES (3003, 1, 'new')",
                 "SELECT s.id, b.v, c.v FROM small s LEFT JOIN big b ON b.id = s.big LEFT JOIN small t ON t.id = b.other LEFT JOIN big c ON c.id = t.big ORDER BY 1",
-                "MERGE INTO big b USING small s ON b.id = s.big WHEN MATCHED THEN UPDATE SET v = v || s.id",
+                "MERGE INTO big b USING small s ON b.id = s.big WHEN MATCHED THEN UPDATE SET v = v || '-' || s.id",
                 "SELECT s.id, (SELECT v FROM big WHERE id = s.big) FROM small s ORDER BY 1",
                 "SELECT s.id, b.v FROM small s LEFT JOIN big b ON b.other = s.big ORDER BY 1",
                 "ROLLBACK",

@@ -60,6 +60,7 @@ public final class CommandListener implements DatabaseEventListener {
         RunningCommand running = RunningCommand.innermost();
         if (running != null) {
             running.failed(e);
+            CommandTree.forgetRecursions(running.statement());
             if (running.sql == sql) {
                 running.end();
             }

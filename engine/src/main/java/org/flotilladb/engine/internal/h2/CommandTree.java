@@ -28,6 +28,7 @@ import org.h2.expression.Parameter;
 import org.h2.expression.ValueExpression;
 import org.h2.index.Index;
 import org.h2.index.QueryExpressionIndex;
+import org.h2.table.CTE;
 import org.h2.table.Column;
 import org.h2.table.QueryExpressionTable;
 import org.h2.table.Table;
@@ -138,6 +139,15 @@ public final class CommandTree {
                 }
             }
         }
+    }
+
+    /** Called when a statement has ended early. H2 would take the rows of an unfinished recursion for the result of the next one. */
+    public static void forgetRecursions(Prepared statement) {
+        visit(statement, part -> {
+            if (part instanceof CTE table) {
+                table.setRecursiveResult(null);
+            }
+        });
     }
 
     /** The expressions of stored columns belong to their table, not to the statement. */

@@ -97,9 +97,16 @@ final class JoinLookups {
                 || type == Value.BINARY;
     }
 
-    /** Batches grow until their rows need much memory. */
+    /** Batches grow until they have many rows, or their rows need much memory. */
     static int nextBatchSize(int batchSize, List<Matches> batch) {
-        long fitting = MAX_BATCH_BYTES * (batch.size() + 1) / (sizeBytes(batch) + KEY_BYTES);
+        long rowCount = 1;
+        for (Matches matches : batch) {
+            rowCount += matches.rows().size();
+        }
+        long keyCount = Math.max(1, batch.size());
+        long fitting = Math.min(
+                MAX_BATCH_BYTES * keyCount / (sizeBytes(batch) + 1),
+                PushdownIndex.MAX_BATCH_ROWS * keyCount / rowCount);
         return (int) Math.max(1, Math.min(Math.min(MAX_BATCH, batchSize * 4L), fitting));
     }
 

@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.pushdown;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.index.Cursor;
@@ -15,6 +17,8 @@ final class MatchCursor implements Cursor, RowsAhead {
     private final Supplier<Cursor> search;
     private int at = -1;
     private Cursor rest;
+    /** The numbers of the rows that the search finds again. A function may have changed their positions. */
+    private Set<Long> returned;
 
     /** @param search finds all rows, from the first one; not needed for complete matches */
     MatchCursor(Matches matches, Supplier<Cursor> search) {
@@ -26,11 +30,14 @@ final class MatchCursor implements Cursor, RowsAhead {
     public boolean next() {
         if (rest == null && ++at >= matches.rows().size() && !matches.isComplete()) {
             rest = search.get();
-            for (int i = 0; i < at; i++) {
-                rest.next();
+            returned = matches.rows().stream().map(Row::getKey).collect(Collectors.toSet());
+        }
+        while (rest != null && rest.next()) {
+            if (!returned.contains(rest.getSearchRow().getKey())) {
+                return true;
             }
         }
-        return rest != null ? rest.next() : at < matches.rows().size();
+        return at < matches.rows().size();
     }
 
     @Override

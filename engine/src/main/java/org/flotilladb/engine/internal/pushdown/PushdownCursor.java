@@ -10,6 +10,9 @@ import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionColumn;
+import org.h2.expression.Operation0;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
@@ -83,6 +86,10 @@ public class PushdownCursor extends IndexCursor implements RowsAhead {
             // twice.
             H2Fields.CURSOR.set(this, null);
         }
+        if (index != null && mayHaveSubquery(conditions)) {
+            // H2 never reuses the result of a query that it has once run before the first read of its statement.
+            index.beginReading(session);
+        }
         if (index == null || !index.pushesDown(session)) {
             super.find(session, conditions);
             return;
@@ -134,6 +141,16 @@ public class PushdownCursor extends IndexCursor implements RowsAhead {
                 .filter(value -> value != ValueNull.INSTANCE)
                 .map(value -> column.convert(session, value))
                 .iterator();
+    }
+
+    private static boolean mayHaveSubquery(ArrayList<IndexCondition> conditions) {
+        for (int i = 0; i < conditions.size(); i++) {
+            Expression value = conditions.get(i).getExpression();
+            if (!(value instanceof Operation0) && !(value instanceof ExpressionColumn)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     static boolean isOneRange(ArrayList<IndexCondition> conditions) {

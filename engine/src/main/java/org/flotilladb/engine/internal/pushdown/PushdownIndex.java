@@ -10,6 +10,9 @@ import org.h2.value.Value;
 
 /** An index that can use the query for which it is searched. */
 public interface PushdownIndex {
+    /** {@link #findAll} takes no further key after so many rows. */
+    int MAX_BATCH_ROWS = 2048;
+
     /** A cursor that can show its next rows, so that a join reads their inner rows together. */
     interface RowsAhead {
         /** Up to so many rows that the cursor will return next. */
@@ -20,6 +23,9 @@ public interface PushdownIndex {
     record Matches(List<Row> rows, boolean isComplete) {
         public static final Matches NONE = new Matches(List.of(), true);
     }
+
+    /** Fixes what the statement reads, unless it has read before. */
+    void beginReading(SessionLocal session);
 
     /** False if the session leaves all searches to H2. */
     boolean pushesDown(SessionLocal session);

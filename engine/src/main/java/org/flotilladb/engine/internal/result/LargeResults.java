@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.result;
 
 import java.util.List;
+import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.QueryRunner;
@@ -85,7 +86,7 @@ public final class LargeResults implements QueryRunner {
                 try {
                     return query.query(maxRows);
                 } catch (Outgrown e) {
-                    // H2 has released the rows so far.
+                    CommandTree.forgetRecursions(query);
                 }
             }
             wasLarge = false;

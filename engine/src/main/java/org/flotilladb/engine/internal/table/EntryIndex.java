@@ -45,8 +45,6 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     /** Of several searches together, one with more entries continues alone. */
     private static final int MAX_MATCHES = 64;
 
-    private static final int MAX_BATCH_ROWS = 2048;
-
     private final KeySpaceTable regionTable;
     private final byte[] prefix;
     private final KeyCodec codec;
@@ -300,6 +298,11 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     @Override
     public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
         return find(session, reverse ? last : first, reverse ? first : last, Search.plain(reverse, 0));
+    }
+
+    @Override
+    public void beginReading(SessionLocal session) {
+        regionTable.transaction(session);
     }
 
     @Override
