@@ -43,6 +43,7 @@ import org.h2.engine.DbObject;
 import org.h2.message.DbException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -478,9 +479,9 @@ class OnlineChangeTest {
                         "CREATE TABLE more(id INT PRIMARY KEY, a INT UNIQUE)",
                         "ALTER TABLE parent ADD COLUMN more INT");
                 SqlSession impatient = sql.session();
-                run(impatient, "SET LOCK_TIMEOUT 100");
+                run(impatient, "SET QUERY_TIMEOUT 500");
                 assertEquals(
-                        "HYT00",
+                        "57014",
                         fails(impatient, "CALL 1; ALTER TABLE t DROP COLUMN g").getSQLState());
                 assertSound();
                 new Thread(() -> {
@@ -495,6 +496,21 @@ class OnlineChangeTest {
         truncate.get();
         check(other, "SELECT COUNT(more) + COUNT(*) FROM t", "0");
         assertSound();
+    }
+
+    /** A DDL statement waits for a minute, whatever the lock timeout of its session. */
+    @Test
+    @Tag("slow")
+    void waitForTheJobOfAnotherStatementEnds() throws Exception {
+        betweenBatches(commit -> {
+            if (commit == 2) {
+                assertEquals(
+                        "HYT00",
+                        fails(other, "CALL 1; ALTER TABLE t DROP COLUMN g").getSQLState());
+            }
+        });
+        run(owner, "ALTER TABLE t ADD COLUMN more INT UNIQUE");
+        check(other, "SELECT COUNT(g) FROM t", Integer.toString(ROWS));
     }
 
     /** Commit 21339fb stops loading a catalog only at a domain that fails. Like H2, it has no functions for jobs. */
