@@ -53,7 +53,8 @@ final class BenchCommand implements Callable<Integer> {
             defaultValue = "point-read,point-update,insert,tpcb",
             converter = WorkloadName.class,
             paramLabel = "NAME",
-            description = "Which workloads (default: ${DEFAULT-VALUE}); the others are range, index-read, count,"
+            description = "Which workloads (default: ${DEFAULT-VALUE}); the others are five-reads, mostly-reads, range,"
+                    + " index-read, count, latest, top, like, distinct, group, join,"
                     + " hot-row, transfer, import, commit-one-region and commit-two-regions.")
     private List<BenchmarkWorkload> workloads;
 
@@ -77,6 +78,12 @@ final class BenchCommand implements Callable<Integer> {
             paramLabel = "N",
             description = "Split the main tables of Flotilla into so many Regions (default: ${DEFAULT-VALUE}).")
     private int regions;
+
+    @Option(
+            names = "--leader",
+            paramLabel = "ADDRESS",
+            description = "Make this node of Flotilla the leader of all Regions before each measurement.")
+    private String leader;
 
     @Option(
             names = "--seconds",
@@ -159,7 +166,7 @@ final class BenchCommand implements Callable<Integer> {
         require(seconds > 0 && warmUpSeconds >= 0, "--seconds wants more than 0, --warmup at least 0");
         require(clients.stream().allMatch(n -> n >= 1 && n <= 10_000), "--clients wants numbers from 1 to 10000");
         BenchmarkRunner.Options options = new BenchmarkRunner.Options(
-                url, workloads, clients, rows, branches, regions, warmUpSeconds, seconds, seed, pids, json);
+                url, workloads, clients, rows, branches, regions, leader, warmUpSeconds, seconds, seed, pids, json);
         if (against == null) {
             new BenchmarkRunner(options, () -> connections.open(url)).run(System.out, System.err);
         } else {

@@ -23,7 +23,11 @@ public final class BenchmarkRunner {
     /** The counter of FLOTILLA_STATUS() with a node's processor time. */
     private static final String CPU_COUNTER = "process_cpu_ms";
 
-    /** The options of the command line. */
+    /**
+     * The options of the command line.
+     *
+     * @param leader the address of the node that is to lead all Regions, or null
+     */
     public record Options(
             String url,
             List<BenchmarkWorkload> workloads,
@@ -31,6 +35,7 @@ public final class BenchmarkRunner {
             int rows,
             int branches,
             int regions,
+            String leader,
             double warmUpSeconds,
             double seconds,
             long seed,
@@ -73,6 +78,7 @@ public final class BenchmarkRunner {
                     source, processorTime, nodes, size, options.warmUpSeconds(), options.seconds(), options.seed());
             for (BenchmarkWorkload workload : options.workloads()) {
                 for (int clients : options.clients()) {
+                    RegionLeaders.move(keeper, options.leader());
                     BenchResult result = runner.run(workload, clients);
                     if (options.json()) {
                         jsonResults.add(result.json(processorTime.hasOthers()));

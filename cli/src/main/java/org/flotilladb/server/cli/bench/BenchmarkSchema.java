@@ -22,6 +22,12 @@ final class BenchmarkSchema {
     /** Workloads on bench_items. */
     private static final Set<BenchmarkWorkload> ITEMS = EnumSet.of(
             BenchmarkWorkload.POINT_READ,
+            BenchmarkWorkload.FIVE_READS,
+            BenchmarkWorkload.MOSTLY_READS,
+            BenchmarkWorkload.LATEST,
+            BenchmarkWorkload.TOP,
+            BenchmarkWorkload.LIKE,
+            BenchmarkWorkload.DISTINCT,
             BenchmarkWorkload.POINT_UPDATE,
             BenchmarkWorkload.INSERT,
             BenchmarkWorkload.RANGE,
@@ -29,8 +35,12 @@ final class BenchmarkSchema {
             BenchmarkWorkload.HOT_ROW,
             BenchmarkWorkload.IMPORT);
     /** Workloads on bench_accounts and the other tables of TPC-B. */
-    private static final Set<BenchmarkWorkload> BANK =
-            EnumSet.of(BenchmarkWorkload.TPCB, BenchmarkWorkload.TRANSFER, BenchmarkWorkload.COUNT);
+    private static final Set<BenchmarkWorkload> BANK = EnumSet.of(
+            BenchmarkWorkload.TPCB,
+            BenchmarkWorkload.TRANSFER,
+            BenchmarkWorkload.COUNT,
+            BenchmarkWorkload.GROUP,
+            BenchmarkWorkload.JOIN);
 
     /** Workloads on bench_halves. */
     private static final Set<BenchmarkWorkload> HALVES =

@@ -19,15 +19,32 @@ public enum BenchmarkWorkload {
         @Override
         Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement select = connection.prepareStatement("SELECT val, txt FROM bench_items WHERE id = ?");
+            return readByKey(connection, size, random);
+        }
+    },
+
+    /** One transaction that reads five rows by primary key. */
+    FIVE_READS {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(false);
+            Client read = readByKey(connection, size, random);
             return () -> {
-                select.setInt(1, random.nextInt(size.rows()));
-                try (ResultSet rows = select.executeQuery()) {
-                    if (!rows.next() || rows.getString(2) == null) {
-                        throw new SQLException("a row of bench_items is missing");
-                    }
+                for (int i = 0; i < 5; i++) {
+                    read.run();
                 }
+                connection.commit();
             };
+        }
+    },
+
+    /** 95 % point reads and 5 % point updates. */
+    MOSTLY_READS {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            Client read = POINT_READ.client(connection, size, random);
+            Client update = POINT_UPDATE.client(connection, size, random);
+            return () -> (random.nextInt(20) == 0 ? update : read).run();
         }
     },
 
@@ -35,16 +52,7 @@ public enum BenchmarkWorkload {
     RANGE {
         @Override
         Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
-            connection.setAutoCommit(true);
-            PreparedStatement select =
-                    connection.prepareStatement("SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?");
-            int rows = Math.min(100, size.rows());
-            return () -> {
-                int first = random.nextInt(size.rows() - rows + 1);
-                select.setInt(1, first);
-                select.setInt(2, first + rows);
-                expect(rows, read(select));
-            };
+            return readRange(connection, "SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?", size, random);
         }
     },
     /** About 10 rows by a secondary index, autocommit. */
@@ -70,6 +78,54 @@ public enum BenchmarkWorkload {
                     expect(size.rows(), rows.next() ? rows.getInt(1) : 0);
                 }
             };
+        }
+    },
+    /** The last 20 rows in the order of an index. */
+    LATEST {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            return query(connection, "SELECT val, txt FROM bench_items ORDER BY grp DESC FETCH FIRST 20 ROWS ONLY");
+        }
+    },
+    /** The first 20 rows in an order that no index has. */
+    TOP {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            return query(connection, "SELECT val, txt FROM bench_items ORDER BY val, grp FETCH FIRST 20 ROWS ONLY");
+        }
+    },
+    /** A search for a part of a text, in all rows. */
+    LIKE {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            String part = BenchmarkSchema.text(size.rows() - 1).substring(1, 6);
+            return query(connection, "SELECT val, txt FROM bench_items WHERE txt LIKE '%" + part + "%'");
+        }
+    },
+    /** The number of distinct values of an index. */
+    DISTINCT {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            return query(connection, "SELECT 'groups', COUNT(DISTINCT grp) FROM bench_items");
+        }
+    },
+    /** The sum of the accounts of each branch. */
+    GROUP {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            return query(connection, "SELECT branch_id, SUM(balance) FROM bench_accounts GROUP BY branch_id");
+        }
+    },
+    /** 100 consecutive accounts with their branches. */
+    JOIN {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            return readRange(
+                    connection,
+                    "SELECT a.balance, b.filler FROM bench_accounts a JOIN bench_branches b ON b.id = a.branch_id"
+                            + " WHERE a.id >= ? AND a.id < ?",
+                    size,
+                    random);
         }
     },
     /** All clients increment the same row, autocommit. */
@@ -212,6 +268,37 @@ public enum BenchmarkWorkload {
         insert.setInt(2, -1 - random.nextInt(size.rows()));
         insert.setInt(3, random.nextInt());
         insert.setString(4, BenchmarkSchema.text(id));
+    }
+
+    private static Client readByKey(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        PreparedStatement select = connection.prepareStatement("SELECT val, txt FROM bench_items WHERE id = ?");
+        return () -> {
+            select.setInt(1, random.nextInt(size.rows()));
+            if (read(select) == 0) {
+                throw new SQLException("a row of bench_items is missing");
+            }
+        };
+    }
+
+    /** @param sql returns a row for each key from its first parameter up to its second one */
+    private static Client readRange(Connection connection, String sql, Size size, SplittableRandom random)
+            throws SQLException {
+        connection.setAutoCommit(true);
+        PreparedStatement select = connection.prepareStatement(sql);
+        int rows = Math.min(100, size.rows());
+        return () -> {
+            int first = random.nextInt(size.rows() - rows + 1);
+            select.setInt(1, first);
+            select.setInt(2, first + rows);
+            expect(rows, read(select));
+        };
+    }
+
+    /** Repeats a query that has rows, in autocommit mode. */
+    private static Client query(Connection connection, String sql) throws SQLException {
+        connection.setAutoCommit(true);
+        PreparedStatement select = connection.prepareStatement(sql);
+        return () -> expectOne(Math.min(1, read(select)));
     }
 
     /** Reads all rows of a query, and returns their number. */

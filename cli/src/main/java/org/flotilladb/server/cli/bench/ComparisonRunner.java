@@ -39,6 +39,7 @@ public final class ComparisonRunner {
                     "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |");
             for (BenchmarkWorkload workload : options.workloads()) {
                 for (int clients : options.clients()) {
+                    RegionLeaders.move(first, options.leader());
                     warmUp(one, first, workload, clients);
                     warmUp(other, second, workload, clients);
                     out.println(compare(one, other, workload, clients));

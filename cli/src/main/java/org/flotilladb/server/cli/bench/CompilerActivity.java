@@ -26,8 +26,11 @@ public final class CompilerActivity {
     }
 
     private static long compilerMs(Connection connection) throws SQLException {
-        long ownMs = ProcessStatus.compilerMs();
-        if (!connection.getMetaData().getURL().startsWith("jdbc:flotilla://")) {
+        String url = connection.getMetaData().getURL();
+        boolean isNode = url.startsWith("jdbc:flotilla:node:");
+        // The status of a cluster includes the node of this process.
+        long ownMs = isNode ? 0 : ProcessStatus.compilerMs();
+        if (!isNode && !url.startsWith("jdbc:flotilla://")) {
             return ownMs;
         }
         try (Statement statement = connection.createStatement();

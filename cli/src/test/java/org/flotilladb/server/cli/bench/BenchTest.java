@@ -12,7 +12,9 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.EnumSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BenchTest {
@@ -73,9 +75,28 @@ class BenchTest {
     }
 
     @Test
+    @Tag("heavy")
+    void leaderOptionMovesEachRegionToThatNode() throws Exception {
+        try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:bench-leaders;NODES=3");
+                Statement statement = db.createStatement()) {
+            statement.execute("CALL FLOTILLA_SET_PLACEMENT('balance', 'false')");
+            BenchmarkSchema.load(db, EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 2);
+            for (String address : List.of("memory:2", "memory:3")) {
+                RegionLeaders.move(db, address);
+                try (ResultSet leaders =
+                        statement.executeQuery("SELECT LISTAGG(DISTINCT LEADER) FROM FLOTILLA.REGIONS")) {
+                    leaders.next();
+                    assertEquals(address, leaders.getString(1));
+                }
+            }
+            assertThrows(SQLException.class, () -> RegionLeaders.move(db, "memory:9"));
+        }
+    }
+
+    @Test
     void clientErrorEndsRun() throws Exception {
         try (Connection keeper = DriverManager.getConnection(URL)) {
-            BenchmarkSchema.load(keeper, java.util.EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 1);
+            BenchmarkSchema.load(keeper, EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 1);
             BenchmarkWorkload.Size tooLarge =
                     new BenchmarkWorkload.Size(1000, 1, new java.util.concurrent.atomic.AtomicLong(10));
             LoadRunner runner = new LoadRunner(
@@ -100,7 +121,7 @@ class BenchTest {
 
     private static BenchmarkRunner.Options options(List<BenchmarkWorkload> workloads, boolean json) {
         List<Long> pids = List.of(ProcessHandle.current().pid());
-        return new BenchmarkRunner.Options(URL, workloads, List.of(1, 3), 200, 2, 4, 0.01, 0.05, 1, pids, json);
+        return new BenchmarkRunner.Options(URL, workloads, List.of(1, 3), 200, 2, 4, null, 0.01, 0.05, 1, pids, json);
     }
 
     private static String run(BenchmarkRunner.Options options) throws Exception {
