@@ -9,7 +9,7 @@ import java.util.List;
 
 /** Makes one node the leader of all Regions, since the speed of an application depends on whether its node leads. */
 final class RegionLeaders {
-    private static final int ATTEMPTS = 60;
+    private static final int ATTEMPTS = 30;
     private static final long PAUSE_MS = 500;
 
     private RegionLeaders() {}
@@ -22,14 +22,11 @@ final class RegionLeaders {
         if (!BenchmarkSchema.isFlotilla(connection)) {
             throw new SQLException("--leader wants a database of Flotilla");
         }
-        for (int attempt = 1; ; attempt++) {
+        SQLException refusal = null;
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             List<Long> regions = ledElsewhere(connection, address);
             if (regions.isEmpty()) {
                 return;
-            }
-            if (attempt == ATTEMPTS) {
-                throw new SQLException(address + " does not become the leader of the Regions " + regions
-                        + ". Use an address of FLOTILLA.STORES, and turn the placement setting 'balance' off.");
             }
             try (PreparedStatement transfer = connection.prepareStatement("CALL FLOTILLA_TRANSFER_LEADER(?, ?)")) {
                 for (long region : regions) {
@@ -37,9 +34,16 @@ final class RegionLeaders {
                     transfer.setString(2, address);
                     transfer.execute();
                 }
+            } catch (SQLException e) {
+                // The peer may still be catching up with the rows that were just loaded.
+                refusal = e;
             }
             Thread.sleep(PAUSE_MS);
         }
+        throw refusal != null
+                ? refusal
+                : new SQLException(
+                        address + " does not stay the leader. Set the placement setting 'balance' to false.");
     }
 
     private static List<Long> ledElsewhere(Connection connection, String address) throws SQLException {

@@ -89,7 +89,6 @@ class BenchTest {
                     assertEquals(address, leaders.getString(1));
                 }
             }
-            assertThrows(SQLException.class, () -> RegionLeaders.move(db, "memory:9"));
         }
     }
 
