@@ -8,6 +8,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.buffer.BufferCursor;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 
 /**
@@ -117,6 +118,19 @@ final class MergedCursor implements KeyCursor {
         return next();
     }
 
+    @Override
+    public int skip() {
+        if (own != null) {
+            return next() ? 1 : 0;
+        }
+        if (!hasCommitted(LocalReads.ONLY_COUNT)) {
+            return 0;
+        }
+        int skipped = page.size() - pageAt;
+        pageAt = page.size();
+        return skipped;
+    }
+
     private void skipInPage(byte[] from) {
         while (pageAt < page.size() && Arrays.compareUnsigned(page.get(pageAt).key(), from) < 0) {
             pageAt++;
@@ -129,13 +143,18 @@ final class MergedCursor implements KeyCursor {
     }
 
     private Pair committed() {
+        return hasCommitted(MAX_PAGE_BYTES) ? page.get(pageAt) : null;
+    }
+
+    /** @param localBytes the size of a page from the Store of this process */
+    private boolean hasCommitted(int localBytes) {
         while (pageAt >= page.size()) {
             if (ended) {
-                return null;
+                return false;
             }
             Page next = ahead != null
                     ? Page.NOT_SERVED
-                    : transaction.tryScan(start, end, reverse, pageRows, MAX_PAGE_BYTES, readTs);
+                    : transaction.tryScan(start, end, reverse, pageRows, localBytes, readTs);
             boolean isRemote = next == Page.NOT_SERVED;
             if (isRemote) {
                 next = ahead != null ? BlockingCalls.await(ahead) : BlockingCalls.read(transaction, this::requestPage);
@@ -155,7 +174,7 @@ final class MergedCursor implements KeyCursor {
                     ? requestPage()
                     : null;
         }
-        return page.get(pageAt);
+        return true;
     }
 
     private CompletableFuture<Page> requestPage() {

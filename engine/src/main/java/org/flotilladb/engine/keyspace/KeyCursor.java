@@ -17,6 +17,11 @@ public interface KeyCursor {
         return false;
     }
 
+    /** Passes some rows of an ascending scan, if possible without reading them. Returns their number, or 0 at the end. */
+    default int skip() {
+        return next() ? 1 : 0;
+    }
+
     /** The key of the current row. */
     byte[] key();
 

@@ -15,6 +15,15 @@ public interface RowEvaluator {
         return Integer.MAX_VALUE;
     }
 
+    /** Whether the result depends only on the number of the following rows. They may then go to {@link #addCount}. */
+    default boolean needsOnlyCount() {
+        return false;
+    }
+
+    default void addCount(int rows) {
+        throw new UnsupportedOperationException("the program needs its rows");
+    }
+
     /** The encoded result for the rows so far. */
     byte[] result();
 }

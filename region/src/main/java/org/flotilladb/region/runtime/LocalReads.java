@@ -9,6 +9,11 @@ import org.flotilladb.proto.LockInfo;
  * checked in the same way. Thread-safe.
  */
 public interface LocalReads {
+    /**
+     * In place of the size of a page, for an ascending scan whose caller only counts the rows. They may then lack their keys
+     * and values, and exceed the limit.
+     */
+    int ONLY_COUNT = -1;
 
     /** The value at {@code readTs}, or {@link Read#NOT_SERVED} if the caller must send a request. */
     Read get(byte[] key, long readTs);

@@ -18,6 +18,15 @@ public interface RowProgram {
         return Integer.MAX_VALUE;
     }
 
+    /** Whether the result depends only on the number of the following rows. They may then go to {@link #addCount}. */
+    default boolean needsOnlyCount() {
+        return false;
+    }
+
+    default void addCount(int rows) {
+        throw new UnsupportedOperationException("the program needs its rows");
+    }
+
     byte[] result();
 
     /** Creates a program from the bytes of a request. Thread-safe. */

@@ -32,6 +32,16 @@ record SqlRowProgram(RowEvaluator evaluator) implements RowProgram {
     }
 
     @Override
+    public boolean needsOnlyCount() {
+        return evaluator.needsOnlyCount();
+    }
+
+    @Override
+    public void addCount(int rows) {
+        evaluator.addCount(rows);
+    }
+
+    @Override
     public byte[] result() {
         return evaluator.result();
     }

@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
@@ -78,6 +80,32 @@ class PushdownTest {
         // The rows alone would need 12 pages.
         assertTrue(database.requests("SELECT " + query) <= 5);
         assertPlanHas(database.flotilla, "SELECT " + query, "(aggregated at the Stores)");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void countOfRowsInMemorySeesItsSnapshotAndItsOwnWrites(boolean isRemote, @TempDir Path folder) throws SQLException {
+        String url = "jdbc:flotilla:file:" + folder;
+        try (Connection writer = isRemote ? database.connect("") : DriverManager.getConnection(url);
+                Connection reader = isRemote ? database.connect("") : DriverManager.getConnection(url);
+                Statement writes = writer.createStatement()) {
+            String count = "SELECT COUNT(*) FROM counted";
+            writes.execute("CREATE TABLE counted (id INT PRIMARY KEY) AS SELECT x FROM SYSTEM_RANGE(1, 4000)");
+            writes.execute("CALL FLOTILLA_SPLIT('COUNTED', 3000)");
+            reader.setAutoCommit(false);
+            reader.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            List<String> all = rows(reader, "SELECT 4000");
+            assertEquals(all, rows(reader, count));
+            assertEquals(all, rows(writer, count));
+
+            writer.setAutoCommit(false);
+            writes.execute("DELETE FROM counted WHERE id BETWEEN 1501 AND 1700");
+            List<String> fewer = rows(reader, "SELECT 3800");
+            assertEquals(fewer, rows(writer, count));
+            writer.commit();
+            assertEquals(fewer, rows(writer, count));
+            assertEquals(all, rows(reader, count));
+        }
     }
 
     @Test

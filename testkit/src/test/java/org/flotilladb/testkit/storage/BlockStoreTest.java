@@ -23,6 +23,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
@@ -156,6 +157,7 @@ class BlockStoreTest {
         int limit = 1 + random.nextInt(random.nextBoolean() ? 3 : 100);
         Page page = rows.scan(span, random.nextBoolean(), limit, 1 + random.nextInt(3000), readTs, bypass);
         assertTrue(page.rows().size() <= limit);
+        rows.scan(span, false, limit, LocalReads.ONLY_COUNT, readTs, bypass);
     }
 
     /** Phases with mostly new values alternate with phases with mostly deletions. */
@@ -270,6 +272,27 @@ class BlockStoreTest {
             assertArrayEquals(key(17_000), poll(store.rows(), false));
         }
         assertTrue(accesses < 200, accesses + " accesses");
+    }
+
+    @Test
+    void countAddsUpWholeBlocks() {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 3000, WriteRecord.put(1, VALUE));
+        scan(0, 3000, false, 128);
+        RowSnapshot before = store.rows();
+        write(1000, 1100, WriteRecord.delete(1));
+        KeySpan span = new KeySpan(key(10), key(2990));
+        accesses = 0;
+        assertEquals(2880, count(store.rows(), span));
+        assertEquals(0, accesses);
+        assertEquals(2980, count(before, span));
+    }
+
+    /** Reads one page, whose limit is far below the rows of the span. */
+    private static int count(RowSnapshot rows, KeySpan span) {
+        return rows.scan(span, false, 400, LocalReads.ONLY_COUNT, Long.MAX_VALUE, MvccReader.NO_BYPASS)
+                .rows()
+                .size();
     }
 
     @Test

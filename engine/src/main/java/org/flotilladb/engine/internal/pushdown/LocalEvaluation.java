@@ -30,12 +30,19 @@ final class LocalEvaluation implements ResultCursor {
         int rowCount = 0;
         boolean hasRoom = true;
         while (hasRoom && rowCount < ROWS_PER_RESULT) {
-            if (!rows.next()) {
+            boolean counts = run.needsOnlyCount();
+            int passed = counts ? rows.skip() : rows.next() ? 1 : 0;
+            if (passed == 0) {
                 hasEnded = true;
                 break;
             }
-            rowCount++;
-            hasRoom = run.add(rows.key(), rows.value());
+            // Rows that are only counted take almost no time.
+            rowCount += Math.min(passed, ROWS_PER_RESULT / 16);
+            if (counts) {
+                run.addCount(passed);
+            } else {
+                hasRoom = run.add(rows.key(), rows.value());
+            }
         }
         passesRows = run.returnedCount() > rowCount / 4;
         result = run.result();

@@ -38,6 +38,11 @@ final class PartialAggregate {
         return 0;
     }
 
+    /** Adds values to a COUNT. */
+    void addCount(int values) {
+        count += values;
+    }
+
     private boolean isMoreExtreme(Value value) {
         int order = ProgramValues.compare(value, extreme);
         return kind == RowAggregate.Kind.MIN ? order < 0 : order > 0;

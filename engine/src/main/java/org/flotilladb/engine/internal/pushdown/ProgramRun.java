@@ -34,6 +34,7 @@ public final class ProgramRun implements RowEvaluator {
     private final ScanProgram program;
     private final RowAggregate[] aggregates;
     private final RowColumns columns;
+    private final boolean countsAllRows;
     /** Null unless the program has an order. */
     private final BestRows<Returned> best;
 
@@ -52,6 +53,11 @@ public final class ProgramRun implements RowEvaluator {
         this.best =
                 program.order() == null ? null : new BestRows<>(program.order().count(), program.order());
         this.aggregates = program.aggregates().toArray(new RowAggregate[0]);
+        this.countsAllRows = program.filter().isAlwaysTrue()
+                && program.groupBy().isEmpty()
+                && program.aggregates().stream()
+                        .allMatch(each -> each.kind() == RowAggregate.Kind.COUNT
+                                && each.argument().isAlwaysTrue());
         this.arguments = new Value[aggregates.length];
     }
 
@@ -89,6 +95,18 @@ public final class ProgramRun implements RowEvaluator {
             lastGroup = null;
         }
         return sizeBytes + (best == null ? 0 : best.sizeBytes()) < MAX_RESULT_BYTES;
+    }
+
+    @Override
+    public boolean needsOnlyCount() {
+        return countsAllRows && lastGroup != null;
+    }
+
+    @Override
+    public void addCount(int rows) {
+        for (PartialAggregate count : lastGroup) {
+            count.addCount(rows);
+        }
     }
 
     private void addToBest(byte[] key, byte[] row) {

@@ -159,6 +159,10 @@ final class RowExpression {
         return pattern != null || Arrays.stream(operands).anyMatch(RowExpression::hasLike);
     }
 
+    boolean isAlwaysTrue() {
+        return ValueBoolean.TRUE.equals(constant);
+    }
+
     boolean isConstant() {
         return operator == Operator.CONSTANT;
     }

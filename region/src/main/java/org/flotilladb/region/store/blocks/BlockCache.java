@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
 import org.flotilladb.region.store.mvcc.KeySpan;
@@ -87,6 +88,16 @@ final class BlockCache {
         }
         slot.use(ticks, loads);
         return block;
+    }
+
+    /** Passes the blocks that start at or above a key to a visitor, in their order, until it returns false. */
+    void visitFrom(byte[] key, Predicate<RowBlock> visitor) {
+        int tick = ticks;
+        int load = loads;
+        slots.visitFrom(key, slot -> {
+            slot.use(tick, load);
+            return visitor.test(slot.block);
+        });
     }
 
     /**

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.mvcc.KeySpan;
@@ -28,12 +29,20 @@ final class BlockScan {
 
     private static final int MAX_FIRST_CAPACITY = 256;
 
+    private static final int MAX_COUNTED_ROWS = 1 << 20;
+
+    /** The size of the rows that a count reads one by one. */
+    private static final int COUNT_PAGE_BYTES = 1 << 20;
+
+    private static final Pair COUNTED_ROW = new Pair(BlockRow.NONE, BlockRow.NONE);
+
     private final RowSnapshot snapshot;
     private final BlockCache cache;
     private final BlockSettings settings;
     private final boolean reverse;
     private final int limit;
     private final int maxBytes;
+    private final boolean onlyCounts;
     private final long readTs;
     private final long[] bypass;
 
@@ -41,6 +50,11 @@ final class BlockScan {
     private @Nullable KeySpan rest;
 
     private List<Pair> rows = List.of();
+
+    /** The rows of whole blocks, which are not among {@link #rows}. */
+    private int counted;
+
+    private byte @Nullable [] countedUpTo;
     private long bytes;
     private int keysPassed;
     private byte @Nullable [] resumeKey;
@@ -60,13 +74,17 @@ final class BlockScan {
         this.rest = span.endsAfter(span.start()) ? span : null;
         this.reverse = reverse;
         this.limit = limit;
-        this.maxBytes = maxBytes;
+        this.onlyCounts = maxBytes == LocalReads.ONLY_COUNT;
+        this.maxBytes = onlyCounts ? COUNT_PAGE_BYTES : maxBytes;
         this.readTs = readTs;
         this.bypass = bypass;
     }
 
     Page run() {
         while (rest != null) {
+            if (onlyCounts && countBlocks(rest)) {
+                continue;
+            }
             RowBlock block = reverse ? cache.atEnd(rest) : cache.at(rest.start());
             if (block != null) {
                 read(block, rest);
@@ -77,7 +95,29 @@ final class BlockScan {
             }
         }
         mergeSparse();
-        return new Page(rows, resumeKey, locked);
+        return counted == 0
+                ? new Page(rows, resumeKey, locked)
+                : new Page(Collections.nCopies(counted + rows.size(), COUNTED_ROW), resumeKey, null);
+    }
+
+    /** Adds up the whole blocks with which a span begins. Returns false if there is none. */
+    private boolean countBlocks(KeySpan span) {
+        countedUpTo = span.start();
+        cache.visitFrom(span.start(), block -> {
+            boolean counts = Arrays.equals(block.span.start(), countedUpTo)
+                    && !span.endsBefore(block.span)
+                    && block.isAllCurrent(snapshot.batch, readTs);
+            if (counts) {
+                counted += block.liveRows;
+                countedUpTo = block.span.end();
+            }
+            return counts && counted < MAX_COUNTED_ROWS;
+        });
+        if (Arrays.equals(countedUpTo, span.start())) {
+            return false;
+        }
+        pass(new KeySpan(span.start(), countedUpTo));
+        return true;
     }
 
     /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */
@@ -199,7 +239,7 @@ final class BlockScan {
     }
 
     private boolean isFull() {
-        return rows.size() >= limit || bytes >= maxBytes;
+        return rows.size() >= limit || bytes >= maxBytes || counted >= MAX_COUNTED_ROWS;
     }
 
     /** Continues after keys that are read. */

@@ -26,7 +26,7 @@ final class RowBlock {
     private static final int KEY_AT = KEY_BYTES_AT + Integer.BYTES;
 
     /** This object, the headers of its arrays, and its place in the {@link BlockCache}. */
-    private static final int OVERHEAD_BYTES = 320;
+    private static final int OVERHEAD_BYTES = 336;
 
     /**
      * What the block does not know of the past.
@@ -57,6 +57,12 @@ final class RowBlock {
 
     /** See {@link BlockRow#batch}. Null until a row changes. */
     private final long @Nullable [] batches;
+
+    /** The last commit timestamp of all rows; -1 until a count needs it. */
+    private volatile long newestTs = -1;
+
+    /** The same for their write batches, or the maximum if a row is locked. Written before {@link #newestTs}. */
+    private long newestBatch;
 
     private RowBlock(
             KeySpan span, Horizon horizon, byte[] data, int[] index, long @Nullable [] batches, int rows, int bytes) {
@@ -145,6 +151,22 @@ final class RowBlock {
     /** Whether a row has no lock, and is the one that a reader of this write batch and timestamp finds in the data store. */
     boolean isCurrent(int row, long batch, long readTs) {
         return !isLocked(row) && commitTs(row) <= readTs && (batches == null || batches[row] <= batch);
+    }
+
+    /** Whether a reader of this write batch and timestamp finds exactly the {@link #liveRows} in the data store. */
+    boolean isAllCurrent(long batch, long readTs) {
+        long lastTs = newestTs;
+        if (lastTs < 0) {
+            long lastBatch = 0;
+            lastTs = 0;
+            for (int row = 0; row < size(); row++) {
+                lastTs = Math.max(lastTs, commitTs(row));
+                lastBatch = Math.max(lastBatch, isLocked(row) ? Long.MAX_VALUE : batches == null ? 0 : batches[row]);
+            }
+            newestBatch = lastBatch;
+            newestTs = lastTs;
+        }
+        return lastTs <= readTs && newestBatch <= batch && serves(batch, readTs);
     }
 
     boolean hasValue(int row) {

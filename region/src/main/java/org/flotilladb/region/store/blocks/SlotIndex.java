@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.blocks;
 
 import java.util.Arrays;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,6 +136,24 @@ final class SlotIndex {
             next = node.items[0];
         }
         return (BlockSlot) next;
+    }
+
+    /** Passes the slots that start at or above a key to a visitor, in their order, until it returns false. */
+    void visitFrom(byte[] key, Predicate<BlockSlot> visitor) {
+        visit(root, key, visitor);
+    }
+
+    private static boolean visit(Node node, byte @Nullable [] key, Predicate<BlockSlot> visitor) {
+        boolean isLeaf = node == EMPTY || node.items[0] instanceof BlockSlot;
+        int first =
+                key == null ? 0 : isLeaf ? node.countBelow(key, false) : Math.max(0, node.countBelow(key, true) - 1);
+        for (int at = first; at < node.items.length; at++) {
+            Object item = node.items[at];
+            if (!(isLeaf ? visitor.test((BlockSlot) item) : visit((Node) item, at == first ? key : null, visitor))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** No other slot may have the same start. */

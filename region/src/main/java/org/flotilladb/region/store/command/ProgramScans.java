@@ -65,18 +65,24 @@ final class ProgramScans {
         long bytesLeft = MAX_BYTES;
         byte[] from = start;
         for (int pages = 0; pages < MAX_PAGES && rowsLeft > 0 && bytesLeft > 0 && from != null; pages++) {
-            Page page = reader.scan(from, end, false, Math.min(rowsLeft, pageRows), PAGE_BYTES, scan.getReadTs());
+            boolean counts = program.needsOnlyCount();
+            int limit = Math.min(rowsLeft, pageRows);
+            Page page =
+                    reader.scan(from, end, false, limit, counts ? LocalReads.ONLY_COUNT : PAGE_BYTES, scan.getReadTs());
             if (page == Page.NOT_SERVED || page.locked() != null) {
                 break;
             }
             List<Pair> rows = page.rows();
-            for (int i = 0; i < rows.size(); i++) {
+            if (counts) {
+                program.addCount(rows.size());
+            }
+            for (int i = 0; !counts && i < rows.size(); i++) {
                 bytesLeft -= rows.get(i).key().length + rows.get(i).value().length;
                 if (!program.add(rows.get(i).key(), rows.get(i).value())) {
                     return i + 1 < rows.size() ? rows.get(i + 1).key() : page.resumeKey();
                 }
             }
-            rowsLeft -= rows.size();
+            rowsLeft -= Math.min(rows.size(), limit);
             from = page.resumeKey();
             byte[] wanted = from == null ? null : program.nextKey();
             if (wanted != null && Arrays.compareUnsigned(wanted, from) > 0) {

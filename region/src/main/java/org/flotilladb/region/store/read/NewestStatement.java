@@ -3,6 +3,7 @@ package org.flotilladb.region.store.read;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
@@ -83,7 +84,7 @@ final class NewestStatement implements NewestRows {
             page = moment.scan(span, reverse, limit, maxBytes);
         }
         if (page != Page.NOT_SERVED) {
-            log.add(span, reverse, page);
+            log.add(span, reverse, page, maxBytes == LocalReads.ONLY_COUNT);
         }
         return page;
     }

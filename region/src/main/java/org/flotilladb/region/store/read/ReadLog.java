@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.mvcc.KeySpan;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadLog {
     private static final int MAX_ROWS = 16_384;
     private static final int MAX_BYTES = 4 << 20;
+    private static final int COUNT_ROWS = 2048;
 
     private interface Result {
         /** False also if the moment refuses the read. */
@@ -55,6 +57,21 @@ final class ReadLog {
         }
     }
 
+    private record Count(KeySpan span, int rows) implements Result {
+        @Override
+        public boolean isSameAt(NewestMoment moment) {
+            long found = 0;
+            for (KeySpan rest = span; ; ) {
+                Page page = moment.scan(rest, false, MAX_ROWS, LocalReads.ONLY_COUNT);
+                found += page.rows().size();
+                if (page.resumeKey() == null) {
+                    return page != Page.NOT_SERVED && found == rows;
+                }
+                rest = new KeySpan(page.resumeKey(), span.end());
+            }
+        }
+    }
+
     private final List<Result> results = new ArrayList<>(16);
     private long rowCount;
     private long sizeBytes;
@@ -65,17 +82,18 @@ final class ReadLog {
         }
     }
 
-    void add(KeySpan requested, boolean reverse, Page page) {
+    void add(KeySpan requested, boolean reverse, Page page, boolean isCount) {
         long pageBytes = 0;
-        for (int i = 0; !isFull() && i < page.rows().size(); i++) {
+        for (int i = 0; !isCount && !isFull() && i < page.rows().size(); i++) {
             pageBytes += page.rows().get(i).key().length + page.rows().get(i).value().length;
         }
-        if (fits(Math.max(1, page.rows().size()), pageBytes)) {
+        // To repeat a count takes no longer than to repeat a page, however many blocks it has added up.
+        if (fits(Math.max(1, Math.min(page.rows().size(), isCount ? COUNT_ROWS : Integer.MAX_VALUE)), pageBytes)) {
             byte[] resume = page.resumeKey();
             KeySpan covered = resume == null
                     ? requested
                     : reverse ? new KeySpan(resume, requested.end()) : new KeySpan(requested.start(), resume);
-            results.add(new Rows(covered, reverse, page.rows()));
+            results.add(isCount ? new Count(covered, page.rows().size()) : new Rows(covered, reverse, page.rows()));
         }
     }
 

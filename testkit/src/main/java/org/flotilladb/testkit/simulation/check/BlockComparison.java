@@ -57,7 +57,8 @@ public final class BlockComparison implements BlockObserver {
         }
         int count = expected.size();
         boolean isSame = count == result.rows().size();
-        for (int i = 0; isSame && i < count; i++) {
+        boolean isCount = result.rows().stream().allMatch(row -> row.key().length + row.value().length == 0);
+        for (int i = 0; isSame && !isCount && i < count; i++) {
             isSame = isSame(
                     expected.get(reverse ? count - 1 - i : i), result.rows().get(i));
         }
