@@ -40,6 +40,9 @@ import org.h2.value.ValueNull;
 public final class RowIndex extends Index implements InsertChecks.Unique, PushdownIndex {
     private static final double COST_FACTOR = 10;
 
+    /** A range of up to so many row numbers is read with one page. */
+    private static final int ONE_PAGE_ROWS = 256;
+
     private final KeySpaceTable regionTable;
     private int mainColumn = SearchRow.ROWID_INDEX;
     private Index source = this;
@@ -279,9 +282,14 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             }
             filtered = pushdown.filteredRows(search);
         }
+        // The difference overflows for the widest ranges.
+        boolean isOnePage = search.keyCount() == 0
+                && from != null
+                && to != null
+                && Long.compareUnsigned(to - from, ONE_PAGE_ROWS) < 0;
+        int keyCount = isOnePage ? (int) (to - from) + 1 : search.keyCount();
         return new Rows(
-                session,
-                filtered != null ? filtered : transaction.scan(start, end, search.reverse(), search.keyCount(), mark));
+                session, filtered != null ? filtered : transaction.scan(start, end, search.reverse(), keyCount, mark));
     }
 
     /** The groups of all rows in the order of another index, or null if the caller must read that index. */

@@ -33,8 +33,11 @@ public final class SchemaCheck {
 
     void transactionBegins() {
         versionAtBegin = catalogVersion.number();
-        read.clear();
-        written.clear();
+        // To clear an IdentityHashMap writes its whole table, also if it is empty.
+        if (!read.isEmpty() || !written.isEmpty()) {
+            read.clear();
+            written.clear();
+        }
         changed = Set.of();
     }
 

@@ -148,6 +148,9 @@ public final class MemoryKvStore implements KvStore {
         /** The leaf of the last version that was found. Rows that a query reads in turn were often inserted in turn. */
         private Node versionsLeaf;
 
+        /** The first search of a statement is for the version of the catalog, which is far from its rows. */
+        private boolean hasSearched;
+
         Snapshot(Node[] roots) {
             this.roots = roots;
         }
@@ -186,7 +189,8 @@ public final class MemoryKvStore implements KvStore {
                 at = 0;
             }
             if (family == Family.WRITE) {
-                versionsLeaf = node;
+                versionsLeaf = hasSearched ? node : null;
+                hasSearched = true;
             }
             return pairBelow(node, at, upper);
         }
