@@ -118,7 +118,8 @@ public final class RocksKvStore implements KvStore {
         for (Family family : FAMILIES) {
             BlockBasedTableConfig table = DataMemory.tablesIn(cache)
                     .setFilterPolicy(bloom)
-                    .setBlockSize(16 << 10)
+                    // A read of one row decompresses a block of each level. With 16 KB it takes twice as long.
+                    .setBlockSize(4 << 10)
                     .setFormatVersion(5);
             ColumnFamilyOptions columns = own(new ColumnFamilyOptions())
                     .setTableFormatConfig(table)
