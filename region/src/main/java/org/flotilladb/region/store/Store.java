@@ -135,7 +135,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             KvStore stored,
             Consumer<KnownCluster> identity,
             FailureListener failures) {
-        BlockStore data = new BlockStore(stored, settings.blocks(), settings.failPoints());
+        Scheduler background = settings.background(scheduler);
+        BlockStore data = new BlockStore(stored, settings.blocks(), background::execute, settings.failPoints());
         settings.role().claim(data);
         this.settings = settings;
         this.scheduler = scheduler;
@@ -160,7 +161,6 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 loop::submit,
                 this::touch);
         cluster.setPlacementHost(placement);
-        Scheduler background = settings.background(scheduler);
         health = new ReplicaHealth(settings, clock, background, loop, logs, data, counters);
         LocalReader.Failed unreadable = (peer, rangeVersion, e) ->
                 loop.submit(() -> health.unreadableToClient(peer.region().getId(), rangeVersion, e));

@@ -109,7 +109,8 @@ class RegionPeerTest {
     private final TestClock clock = new TestClock();
     private final LeaseClock leases = new LeaseClock(clock, SETTINGS, FailPoints.OFF);
     private final HookedStore data = new HookedStore();
-    private final BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(1 << 20)), FailPoints.OFF);
+    private final BlockStore blocks =
+            new BlockStore(data, BlockSettings.of(new BlockMemory(1 << 20)), Runnable::run, FailPoints.OFF);
     private final OneRegion context = new OneRegion();
     private final RegionPeer peer = new RegionPeer(context, REGION, 1);
     private final LogStore otherLogs = new MemoryLogStore();

@@ -69,6 +69,7 @@ class SeededBugsTest {
                 arguments("block-horizon-unseen", DRAWN),
                 arguments("block-added-without-history", DRAWN),
                 arguments("block-of-removed-range-kept", DRAWN),
+                arguments("filter-key-unseen", DRAWN),
                 arguments("known-free-of-locks", DRAWN),
                 arguments("served-without-timestamp", Set.of(FaultKind.CRASH, FaultKind.LEADER_CUT_OFF)),
                 arguments("rollback-record-missing", Set.of(FaultKind.CRASH, FaultKind.DELAY, FaultKind.LOSS)),

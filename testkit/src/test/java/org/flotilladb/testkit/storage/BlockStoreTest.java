@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.flotilladb.proto.MutationKind;
@@ -58,6 +60,11 @@ class BlockStoreTest {
     /** The lookups and cursor steps in the family WRITE. */
     private int accesses;
 
+    private final ArrayDeque<Runnable> builds = new ArrayDeque<>();
+
+    /** Runs once, when the next cursor is closed. */
+    private Runnable afterScan = () -> {};
+
     private boolean writesFail;
     private volatile long lastTs;
     private BlockStore store;
@@ -78,7 +85,8 @@ class BlockStoreTest {
                 "block-row-of-later-batch",
                 "block-horizon-unseen",
                 "block-added-without-history",
-                "block-of-removed-range-kept"
+                "block-of-removed-range-kept",
+                "filter-key-unseen"
             })
     void seededBugIsDetected(String bug) {
         AssertionError found = assertThrows(AssertionError.class, () -> runRandomly(false, 1_000_000, bug::equals));
@@ -87,7 +95,7 @@ class BlockStoreTest {
 
     private void runRandomly(boolean inMemory, long maxBytes, FailPoints bugs) {
         KvStore stored = inMemory ? new MemoryKvStore() : new SimKvStore(MemoryKvStore::new, new FaultCounts());
-        store = new BlockStore(stored, compared(maxBytes), bugs);
+        store = new BlockStore(stored, compared(maxBytes), builds::add, bugs);
         Random random = new Random(SEED);
         RowSnapshot[] open = {store.rows(), store.rows(), store.rows()};
         for (int step = 0; step < STEPS; step++) {
@@ -98,6 +106,7 @@ class BlockStoreTest {
             }
             readRandomly(open[random.nextInt(open.length)], random);
             store.newest(randomKey(random));
+            runBuilds();
             assertTrue(store.blockBytes() <= maxBytes);
         }
     }
@@ -106,7 +115,7 @@ class BlockStoreTest {
     @Tag("heavy")
     void readersBesideTheWriterReturnTheStoredRows(@TempDir Path directory) {
         try (KvStore stored = new RocksKvStore(directory, 8 << 20)) {
-            store = new BlockStore(stored, compared(40_000), FailPoints.OFF);
+            store = new BlockStore(stored, compared(40_000), ForkJoinPool.commonPool(), FailPoints.OFF);
             AtomicBoolean over = new AtomicBoolean();
             List<CompletableFuture<Void>> readers = IntStream.rangeClosed(1, 3)
                     .mapToObj(each -> CompletableFuture.runAsync(
@@ -380,11 +389,118 @@ class BlockStoreTest {
         assertTrue(store.blockBytes() > 50 << 10);
     }
 
+    // ---- bloom filters ---------------------------------------------------------------------------------------------
+
+    @Test
+    void missingKeysCostNoSeekAfterAWhile() {
+        open(false, new BlockMemory(1 << 20));
+        KvBatch batch = store.batch();
+        IntStream.range(0, 20_000).forEach(each -> put(batch, key(1000 * each), WriteRecord.put(1, VALUE)));
+        store.write(batch);
+        Random random = new Random(SEED);
+        for (int round = 0; round < 3; round++) {
+            accesses = 0;
+            for (int i = 0; i < 2000; i++) {
+                int missing = 1000 * random.nextInt(20_000) + 500;
+                assertNull(store.newest(key(missing)));
+                assertNull(get(missing + 100));
+                store.prefetch(key(missing + 200), KeySpan.ALL);
+                runBuilds();
+            }
+        }
+        assertTrue(accesses < 100, accesses + " accesses for 6,000 keys");
+        IntStream.range(0, 20_000).forEach(each -> assertArrayEquals(VALUE, get(1000 * each)));
+    }
+
+    @Test
+    void filterFindsKeysThatAreWrittenDuringAndAfterItsScan() {
+        open(false, new BlockMemory(1 << 20));
+        requestFilter();
+        afterScan = () -> write(1, 2, WriteRecord.put(1, VALUE));
+        runBuilds();
+        write(1000, 1001, WriteRecord.put(1, VALUE));
+        assertTrue(store.filterBytes() > 0);
+        assertArrayEquals(VALUE, get(1));
+        assertArrayEquals(VALUE, get(1000));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rowsOfARaftSnapshotAreFound(boolean duringScan) {
+        open(false, new BlockMemory(1 << 20));
+        try (KvStore.Collection rows = store.collect("rows")) {
+            rows.put(Family.WRITE, MvccKeys.write(key(1), nextTs()), WriteRecord.put(1, VALUE));
+            rows.finish();
+        }
+        requestFilter();
+        afterScan = duringScan ? () -> store.ingest("rows") : afterScan;
+        runBuilds();
+        if (!duringScan) {
+            store.ingest("rows");
+        }
+        assertArrayEquals(VALUE, get(1));
+    }
+
+    @Test
+    void oldSnapshotFindsAKeyThatWasCollectedBeforeTheFilterWasBuilt() {
+        open(false, new BlockMemory(1 << 20));
+        write(1, 2, WriteRecord.put(1, VALUE));
+        RowSnapshot before = store.rows();
+        write(1, 2, WriteRecord.delete(1));
+        KvBatch collection = store.batch();
+        collection.delete(Family.WRITE, MvccKeys.write(key(1), lastTs - 2));
+        collection.delete(Family.WRITE, MvccKeys.write(key(1), lastTs));
+        store.write(collection);
+        requestFilter();
+        runBuilds();
+        assertArrayEquals(
+                VALUE,
+                before.get(key(1), KeySpan.ALL, Long.MAX_VALUE, MvccReader.NO_BYPASS)
+                        .value());
+    }
+
+    @Test
+    void filtersStayWithinTheirMemoryAndIdleOnesMakeRoom() {
+        open(false, new BlockMemory(40 << 10));
+        write(0, 30_000, WriteRecord.put(1, VALUE));
+        for (int number = 0; number < 30_000; number += 3) {
+            store.newest(KeySpan.of(key(number)).end());
+            runBuilds();
+        }
+        assertTrue(store.filterBytes() >= 10 << 10 && store.filterBytes() < 25 << 10, store.filterBytes() + " bytes");
+        IntStream.range(0, 1200).forEach(each -> store.tick());
+        assertEquals(0, store.filterBytes());
+    }
+
+    @Test
+    void fullFilterIsDropped() {
+        open(false, new BlockMemory(1 << 20));
+        requestFilter();
+        runBuilds();
+        write(0, 2000, WriteRecord.put(1, VALUE));
+        assertEquals(0, store.filterBytes());
+    }
+
+    private void requestFilter() {
+        while (builds.isEmpty()) {
+            assertNull(store.newest(key(-1)));
+        }
+    }
+
+    private void runBuilds() {
+        while (!builds.isEmpty()) {
+            builds.remove().run();
+        }
+    }
+
     // ---- fixtures --------------------------------------------------------------------------------------------------
 
     private void open(boolean inMemory, BlockMemory heap) {
         store = new BlockStore(
-                counted(KvStore.class, new MemoryKvStore(), inMemory), BlockSettings.of(heap), FailPoints.OFF);
+                counted(KvStore.class, new MemoryKvStore(), inMemory),
+                BlockSettings.of(heap),
+                builds::add,
+                FailPoints.OFF);
     }
 
     private <T> T counted(Class<T> type, Object real, boolean inMemory) {
@@ -394,6 +510,11 @@ class BlockStoreTest {
                     return inMemory;
                 case "first", "seek", "seekBefore", "next", "previous":
                     accesses++;
+                    break;
+                case "close":
+                    Runnable task = afterScan;
+                    afterScan = () -> {};
+                    task.run();
                     break;
                 case "write":
                     if (writesFail) {

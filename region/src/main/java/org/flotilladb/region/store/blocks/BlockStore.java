@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
 import org.flotilladb.region.runtime.DataCompactor;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader;
@@ -14,13 +15,14 @@ import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data store with blocks of its newest rows. All writes must pass through it. The methods of {@link KvReader} and
+ * A data store with blocks of its newest rows, and bloom filters of its keys. All writes must pass through it. The methods of {@link KvReader} and
  * {@link #snapshot} bypass the blocks, so that checksums and Raft snapshots see what is stored. One thread writes, and any
  * thread reads.
  */
 public final class BlockStore implements KvStore {
     final BlockSettings settings;
     final BlockCache cache;
+    final KeyFilters filters;
     final FailPoints failPoints;
 
     private final KvStore stored;
@@ -31,11 +33,13 @@ public final class BlockStore implements KvStore {
     /** The number of the last write batch that new storage snapshots are certain to contain. */
     private volatile long visibleBatch;
 
-    public BlockStore(KvStore stored, BlockSettings settings, FailPoints failPoints) {
+    /** @param background builds the bloom filters */
+    public BlockStore(KvStore stored, BlockSettings settings, Executor background, FailPoints failPoints) {
         this.stored = stored;
         this.settings = settings;
         this.failPoints = failPoints;
         this.cache = new BlockCache(settings, failPoints);
+        this.filters = new KeyFilters(stored, settings, background);
     }
 
     // ---- rows ------------------------------------------------------------------------------------------------------
@@ -53,12 +57,16 @@ public final class BlockStore implements KvStore {
      */
     public @Nullable Pair newest(byte[] key) {
         RowBlock block = cache.at(key);
-        if (block == null) {
-            return MvccCommands.newest(stored, key);
+        if (block == null && !filters.lacks(key, visibleBatch)) {
+            Pair found = MvccCommands.newest(stored, key);
+            if (found == null) {
+                filters.missed(key);
+            }
+            return found;
         }
-        int at = block.find(key);
-        BlockRow row = at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
-        if (row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
+        int at = block == null ? -1 : block.find(key);
+        BlockRow row = block == null || at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
+        if (block != null && row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
             return MvccCommands.newest(stored, key);
         }
         Pair version = row.newestTs() == 0
@@ -76,20 +84,13 @@ public final class BlockStore implements KvStore {
      * @param region the keys that may be read with this one
      */
     public void prefetch(byte[] key, KeySpan region) {
-        if (cache.at(key) == null) {
+        if (cache.at(key) == null && !filters.lacks(key, visibleBatch)) {
             load(key, region, stored, visibleBatch);
         }
     }
 
-    /** Finds or loads the block of a key. Null for a key that is not worth an eviction. */
-    @Nullable
-    RowBlock blockOf(byte[] key, KeySpan region, KvReader rows, long batch) {
-        RowBlock block = cache.at(key);
-        return block == null && (cache.hasRoom() || cache.missesAgain(key)) ? load(key, region, rows, batch) : block;
-    }
-
     /** While there is room, the keys that differ only in their last bits come with a key. */
-    private RowBlock load(byte[] key, KeySpan region, KvReader rows, long batch) {
+    RowBlock load(byte[] key, KeySpan region, KvReader rows, long batch) {
         RowBlock block = null;
         if (key.length > 0 && cache.hasRoom()) {
             KeySpan near = neighbors(key).within(region);
@@ -101,6 +102,9 @@ public final class BlockStore implements KvStore {
             block = BlockLoader.load(rows, batch, KeySpan.of(key), false, 1);
         }
         cache.add(List.of(block), batch);
+        if (block.find(key) < 0) {
+            filters.missed(key);
+        }
         return block;
     }
 
@@ -121,11 +125,17 @@ public final class BlockStore implements KvStore {
     /** Called by the loop. */
     public void tick() {
         cache.tick();
+        filters.tick();
     }
 
     /** The heap that the blocks take. */
     public long blockBytes() {
         return cache.sizeBytes();
+    }
+
+    /** The heap that the bloom filters take. */
+    public long filterBytes() {
+        return filters.sizeBytes();
     }
 
     // ---- writes ----------------------------------------------------------------------------------------------------
@@ -147,7 +157,12 @@ public final class BlockStore implements KvStore {
         try {
             // The blocks come first: a reader must find the marks of all changes that its storage snapshot has.
             cache.apply(number, writes);
-            stored.write(writes.stored);
+            synchronized (filters) {
+                if (!failPoints.hit("filter-key-unseen")) {
+                    filters.apply(number, writes);
+                }
+                stored.write(writes.stored);
+            }
             isWritten = true;
         } finally {
             if (!isWritten) {
@@ -166,9 +181,13 @@ public final class BlockStore implements KvStore {
     @Override
     public void ingest(String name) {
         long number = visibleBatch + 1;
-        cache.forget(number, collected.getOrDefault(name, KeySpan.ALL));
+        KeySpan span = collected.getOrDefault(name, KeySpan.ALL);
+        cache.forget(number, span);
         try {
-            stored.ingest(name);
+            synchronized (filters) {
+                filters.forget(number, span);
+                stored.ingest(name);
+            }
         } finally {
             visibleBatch = number;
         }
@@ -180,10 +199,11 @@ public final class BlockStore implements KvStore {
         stored.dropCollection(name);
     }
 
-    /** Frees the blocks. The data store stays open. */
+    /** Frees the blocks and the filters. The data store stays open. */
     @Override
     public void close() {
         cache.close();
+        filters.close();
     }
 
     /** Notes the keys of its rows, so that the blocks of other Regions stay when it is ingested. */

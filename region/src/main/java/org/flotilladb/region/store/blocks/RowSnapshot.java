@@ -1,9 +1,11 @@
 package org.flotilladb.region.store.blocks;
 
+import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.jspecify.annotations.Nullable;
 
@@ -37,13 +39,35 @@ public final class RowSnapshot implements AutoCloseable {
         if (store.isInMemory()) {
             return MvccReader.get(stored, key, readTs, bypass);
         }
-        RowBlock block = last != null && last.span.contains(key) ? last : store.blockOf(key, region, stored, batch);
+        RowBlock block = last != null && last.span.contains(key) ? last : store.cache.at(key);
+        if (block == null) {
+            if (store.filters.lacks(key, batch) && stored.get(Family.LOCK, MvccKeys.prefix(key)) == null) {
+                return observed(key, readTs, bypass, Read.ABSENT);
+            }
+            if (!store.cache.hasRoom() && !store.cache.missesAgain(key)) {
+                return seek(key, readTs, bypass);
+            }
+            block = store.load(key, region, stored, batch);
+        }
         last = block;
-        int row = block == null ? -1 : block.find(key);
-        if (block == null || !serves(block, readTs) || (row >= 0 && !isCurrent(block, row, readTs))) {
+        int row = block.find(key);
+        if (!serves(block, readTs) || (row >= 0 && !isCurrent(block, row, readTs))) {
             return MvccReader.get(stored, key, readTs, bypass);
         }
         Read read = row >= 0 && block.hasValue(row) ? new Read(value(block, row, key), null) : Read.ABSENT;
+        return observed(key, readTs, bypass, read);
+    }
+
+    /** Reads a key that is not worth an eviction. */
+    private Read seek(byte[] key, long readTs, long[] bypass) {
+        Read read = MvccReader.get(stored, key, readTs, bypass);
+        if (read.value() == null) {
+            store.filters.missed(key);
+        }
+        return read;
+    }
+
+    private Read observed(byte[] key, long readTs, long[] bypass, Read read) {
         if (store.settings.observer() != null) {
             store.settings.observer().read(stored, key, readTs, bypass, read);
         }

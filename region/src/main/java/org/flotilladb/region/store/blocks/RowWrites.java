@@ -63,6 +63,16 @@ final class RowWrites implements KvBatch {
         return replaced;
     }
 
+    List<byte[]> versionKeys() {
+        List<byte[]> keys = new ArrayList<>(writes.size());
+        for (Write write : writes) {
+            if (write.family == Family.WRITE) {
+                keys.add(MvccKeys.userKey(write.key));
+            }
+        }
+        return keys;
+    }
+
     /** In the order of the batch. Shared locks are omitted: they block no read. */
     List<RowChange> changes(long batch, FailPoints failPoints) {
         List<RowChange> changes = new ArrayList<>(writes.size());

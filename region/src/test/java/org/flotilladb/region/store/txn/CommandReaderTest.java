@@ -25,7 +25,7 @@ class CommandReaderTest {
         var batch = data.batch();
         batch.put(Family.WRITE, MvccKeys.write(new byte[] {2, 19}, 2), WriteRecord.put(1, KEY));
         data.write(batch);
-        BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(0)), FailPoints.OFF);
+        BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(0)), Runnable::run, FailPoints.OFF);
         CommandReader reader =
                 new CommandReader(blocks, new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
 
