@@ -665,7 +665,7 @@ public final class ServerNode implements AutoCloseable {
         // The limit is unsigned, and 0 means that there is none.
         int limit = request.getScan().getLimit();
         return (request.hasScan() && (limit <= 0 || limit > SHORT_READ_ROWS))
-                || request.getBatchGet().getKeysCount() > SHORT_READ_ROWS;
+                || request.getBatchGet().getKeysCount() + request.getBatchGet().getOtherKeysCount() > SHORT_READ_ROWS;
     }
 
     static long hash(List<String> peers) {

@@ -163,6 +163,17 @@ class PushdownTest {
     }
 
     @Test
+    void keysOfSeveralRegionsOfAStoreTakeOneRequest() throws SQLException {
+        createSplit("spread");
+        String query = "SELECT v FROM spread WHERE id IN (1, 102, 203, 304, 405, 506, 607, 2000)";
+        database.assertSame(query);
+        // A timestamp and the keys.
+        assertEquals(2, database.requests(query));
+        rows(database.flotilla, "CALL FLOTILLA_SPLIT('spread', 203)");
+        database.assertSame("UPDATE spread SET v = -v WHERE id IN (203, 607)", query);
+    }
+
+    @Test
     void indexScanSeesBufferedRowsAndRecordsItsReads() throws SQLException {
         database.assertSame(
                 "CREATE TABLE items (id INT PRIMARY KEY, g INT, n INT)",

@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.GetRequest;
 import org.flotilladb.proto.GetResponse;
@@ -41,6 +43,8 @@ import org.flotilladb.region.runtime.LocalReads.Read;
  * <p>Futures complete on the thread that receives the response.
  */
 public final class TimestampReader {
+    private static final int MAX_OTHER_KEYS = 1024;
+
     private final RegionClient client;
     private final LockResolver resolver;
     /** The node in this process, or null. */
@@ -170,35 +174,54 @@ public final class TimestampReader {
 
     /** Adds the committed values of ascending keys to a map. */
     public CompletableFuture<Void> getAll(List<byte[]> keys, long ts, TreeMap<byte[], byte[]> found) {
-        return getAll(keys, ts, client.router().deadlineNs(), found);
+        // A process with a node asks each Region, so that it closes the timestamp.
+        boolean byStore = local == null && client.placement().clusterVersion() >= ClusterVersion.READS_BY_STORE;
+        return getAll(keys, ts, client.router().deadlineNs(), byStore, found);
     }
 
-    private CompletableFuture<Void> getAll(List<byte[]> keys, long ts, long deadlineNs, TreeMap<byte[], byte[]> found) {
+    /** @param byStore whether the request to the first Region of each leader's Store has the keys of its other Regions */
+    private CompletableFuture<Void> getAll(
+            List<byte[]> keys, long ts, long deadlineNs, boolean byStore, TreeMap<byte[], byte[]> found) {
         return client.group(keys, key -> key, deadlineNs).thenCompose(groups -> {
-            List<CompletableFuture<Void>> parts = new ArrayList<>();
-            for (Map.Entry<Route, List<byte[]>> group : groups.entrySet()) {
-                parts.add(getGroup(group.getKey(), group.getValue(), begin(ts, deadlineNs), found));
-            }
-            return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]));
+            List<KeysOfStore> requests = new ArrayList<>();
+            Map<Long, KeysOfStore> byLeader = new TreeMap<>();
+            groups.forEach((route, inRegion) -> {
+                KeysOfStore first = byStore ? byLeader.get(route.leaderStoreId()) : null;
+                if (first != null && first.others.size() + inRegion.size() <= MAX_OTHER_KEYS) {
+                    first.others.addAll(inRegion);
+                } else {
+                    requests.add(new KeysOfStore(route, inRegion, new ArrayList<>()));
+                    byLeader.put(route.leaderStoreId(), requests.get(requests.size() - 1));
+                }
+            });
+            return CompletableFuture.allOf(requests.stream()
+                    .map(each -> getGroup(each.route, each.keys, each.others, begin(ts, deadlineNs), found))
+                    .toArray(CompletableFuture<?>[]::new));
         });
     }
 
+    private record KeysOfStore(Route route, List<byte[]> keys, List<byte[]> others) {}
+
     private CompletableFuture<Void> getGroup(
-            Route route, List<byte[]> keys, Attempt attempt, TreeMap<byte[], byte[]> found) {
+            Route route, List<byte[]> keys, List<byte[]> others, Attempt attempt, TreeMap<byte[], byte[]> found) {
         BatchGetRequest.Builder get = BatchGetRequest.newBuilder().setReadTs(attempt.ts);
         keys.forEach(key -> get.addKeys(ProtoBytes.wrap(key)));
+        others.forEach(key -> get.addOtherKeys(ProtoBytes.wrap(key)));
         RegionRequest.Builder request = request(attempt).setBatchGet(get);
         return client.router().call(route, request, attempt.deadlineNs).thenCompose(result -> {
             if (result.failure() != null) {
                 return CompletableFuture.failedFuture(result.failure());
             }
             if (result.regroup()) {
-                return client.regroup(attempt.deadlineNs, () -> getAll(keys, attempt.ts, attempt.deadlineNs, found));
+                List<byte[]> all = Stream.concat(keys.stream(), others.stream()).toList();
+                return client.regroup(
+                        attempt.deadlineNs, () -> getAll(all, attempt.ts, attempt.deadlineNs, false, found));
             }
             noteClosed(request, result.response(), attempt.ts);
             BatchGetResponse response = result.response().getBatchGet();
             if (response.hasLocked()) {
-                return awaitLock(response.getLocked(), attempt).thenCompose(next -> getGroup(route, keys, next, found));
+                return awaitLock(response.getLocked(), attempt)
+                        .thenCompose(next -> getGroup(route, keys, others, next, found));
             }
             synchronized (found) {
                 for (KeyValue row : response.getRowsList()) {
@@ -206,9 +229,14 @@ public final class TimestampReader {
                 }
             }
             int done = response.getLookedUp();
-            return done > 0 && done < keys.size()
-                    ? getGroup(route, keys.subList(done, keys.size()), attempt, found)
-                    : CompletableFuture.completedFuture(null);
+            if (done > 0 && done < keys.size()) {
+                return getGroup(route, keys.subList(done, keys.size()), others, attempt, found);
+            }
+            // Only their own Regions wait for locks, and correct outdated routes.
+            List<byte[]> left = others.subList(response.getOthersLookedUp(), others.size());
+            return left.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : getAll(left, attempt.ts, attempt.deadlineNs, false, found);
         });
     }
 

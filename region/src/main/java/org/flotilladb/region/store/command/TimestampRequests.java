@@ -100,24 +100,29 @@ public final class TimestampRequests {
         return RegionResponse.newBuilder().setGet(response).build();
     }
 
+    /** The other keys may be in any Region that this Store leads. Each is checked like a read of its own. */
     private RegionResponse getAll(RegionPeer peer, BatchGetRequest request) {
         BatchGetResponse.Builder response = BatchGetResponse.newBuilder();
+        int own = request.getKeysCount();
         int done = 0;
-        for (long bytes = 0; done < request.getKeysCount() && bytes < ScanPages.MAX_BYTES; done++) {
-            byte[] key = request.getKeys(done).toByteArray();
-            Read read = peer.contains(key) ? reader.get(key, request.getReadTs()) : Read.NOT_SERVED;
+        for (long bytes = 0; done < own + request.getOtherKeysCount() && bytes < ScanPages.MAX_BYTES; done++) {
+            ByteString asked = done < own ? request.getKeys(done) : request.getOtherKeys(done - own);
+            byte[] key = asked.toByteArray();
+            Read read = done >= own || peer.contains(key) ? reader.get(key, request.getReadTs()) : Read.NOT_SERVED;
             if (read == Read.NOT_SERVED || read.locked() != null) {
-                return null;
+                if (done < own) {
+                    return null;
+                }
+                break;
             }
             if (read.value() != null) {
-                response.addRows(KeyValue.newBuilder()
-                        .setKey(request.getKeys(done))
-                        .setValue(UnsafeByteOperations.unsafeWrap(read.value())));
+                response.addRows(
+                        KeyValue.newBuilder().setKey(asked).setValue(UnsafeByteOperations.unsafeWrap(read.value())));
                 bytes += read.value().length;
             }
         }
         return RegionResponse.newBuilder()
-                .setBatchGet(response.setLookedUp(done))
+                .setBatchGet(response.setLookedUp(Math.min(done, own)).setOthersLookedUp(Math.max(0, done - own)))
                 .build();
     }
 

@@ -69,7 +69,9 @@ final class DatabaseRights implements AccessRights {
     private boolean permits(RegionRequest request) {
         return switch (request.getCommandCase()) {
             case GET -> canRead(request.getGet().getKey());
-            case BATCH_GET -> request.getBatchGet().getKeysList().stream().allMatch(this::canRead);
+            case BATCH_GET ->
+                request.getBatchGet().getKeysList().stream().allMatch(this::canRead)
+                        && request.getBatchGet().getOtherKeysList().stream().allMatch(this::canRead);
             case SCAN ->
                 canRead(request.getScan())
                         && (!request.hasReferences()

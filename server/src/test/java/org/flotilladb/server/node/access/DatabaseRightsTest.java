@@ -9,6 +9,7 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.RegionRequest;
@@ -34,6 +35,16 @@ class DatabaseRightsTest {
         assertTrue(permits(rights, scan(own).setReferences(references(own))));
         assertFalse(permits(rights, scan(own).setReferences(references(FOREIGN))));
         assertFalse(permits(rights, scan(own).setReferences(references(ByteString.EMPTY))));
+    }
+
+    @Test
+    void keysOfOtherRegionsNeedRightsToo() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", users);
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+        BatchGetRequest.Builder get = BatchGetRequest.newBuilder().addKeys(own).addOtherKeys(own);
+        assertTrue(permits(rights, RegionRequest.newBuilder().setBatchGet(get)));
+        assertFalse(permits(rights, RegionRequest.newBuilder().setBatchGet(get.addOtherKeys(FOREIGN))));
     }
 
     @Test
