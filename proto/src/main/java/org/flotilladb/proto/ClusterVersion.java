@@ -39,7 +39,7 @@ public final class ClusterVersion {
     /** Programs with LIKE or an order, and programs for index entries. */
     public static final int INDEX_PROGRAMS = 4;
 
-    /** Requests for the keys of all Regions that a Store leads. */
+    /** Requests for the keys of all Regions that a Store leads, and newest index entries with their rows. */
     public static final int READS_BY_STORE = 4;
 
     /** The highest version that this release knows. */

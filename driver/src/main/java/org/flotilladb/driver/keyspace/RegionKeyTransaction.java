@@ -186,7 +186,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix, int limitHint) {
-        return canEvaluate(start, end)
+        return PushdownReads.canScanWithReferenced(transaction, start, end)
                 ? new IndexRowsCursor(
                         transaction, new PushdownReads(transaction, readTimestamp()), start, end, keyPrefix, limitHint)
                 : scan(start, end, false, limitHint);

@@ -3,6 +3,7 @@ package org.flotilladb.region.client;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.read.RemoteNewestReader;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.runtime.LocalNode;
@@ -151,7 +152,12 @@ public final class NewestReadStatement {
         RemoteNewestReader remoteReader = remote;
         return remoteReader == null || reverse
                 ? notServed()
-                : remoteReader.scan(client.cache().locate(start), start, end, limit, maxBytes);
+                : remoteReader.scan(start, end, limit, maxBytes, null).thenApply(PushdownPage::page);
+    }
+
+    /** The reader of a statement that another process serves, or null. */
+    RemoteNewestReader remote() {
+        return remote;
     }
 
     private <T> CompletableFuture<T> notServed() {

@@ -8,6 +8,7 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.read.PushdownPage;
+import org.flotilladb.region.client.read.RemoteNewestReader;
 import org.flotilladb.region.client.read.TimestampReader;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.runtime.LocalReads.Page;
@@ -35,9 +36,18 @@ public final class PushdownReads {
      * with a node sends none, because it reads its own replicas.
      */
     public static boolean arePossible(Transaction transaction, byte[] start, byte[] end) {
+        return !transaction.newest().isOn() && canSend(transaction, ClusterVersion.STORE_EVALUATION, start, end);
+    }
+
+    /** Like {@link #arePossible}, for {@link #scanWithReferenced}, which can also read the newest versions. */
+    public static boolean canScanWithReferenced(Transaction transaction, byte[] start, byte[] end) {
+        int version = transaction.newest().isOn() ? ClusterVersion.READS_BY_STORE : ClusterVersion.STORE_EVALUATION;
+        return canSend(transaction, version, start, end);
+    }
+
+    private static boolean canSend(Transaction transaction, int clusterVersion, byte[] start, byte[] end) {
         return !transaction.client().hasLocalNode()
-                && !transaction.newest().isOn()
-                && transaction.client().placement().clusterVersion() >= ClusterVersion.STORE_EVALUATION
+                && transaction.client().placement().clusterVersion() >= clusterVersion
                 && !(transaction.buffer().hasWrites()
                         && transaction.buffer().scan(start, end, false).next());
     }
@@ -61,11 +71,15 @@ public final class PushdownReads {
     /** A page whose values, appended to a prefix, are keys. The Store adds the rows of at most {@code maxRows} of them. */
     public CompletableFuture<PushdownPage> scanWithReferenced(
             byte[] start, byte[] end, int limit, int maxBytes, byte[] keyPrefix, int maxRows) {
-        RegionRequest.Builder request = RegionRequest.newBuilder()
-                .setReferences(RowReferences.newBuilder()
-                        .setKeyPrefix(ProtoBytes.wrap(keyPrefix))
-                        .setMaxRows(maxRows));
-        return reads.scanWith(request, start, end, limit, maxBytes, readTs);
+        RowReferences references = RowReferences.newBuilder()
+                .setKeyPrefix(ProtoBytes.wrap(keyPrefix))
+                .setMaxRows(maxRows)
+                .build();
+        RemoteNewestReader newest = transaction.newest().remote();
+        return newest != null
+                ? newest.scan(start, end, limit, maxBytes, references)
+                : reads.scanWith(
+                        RegionRequest.newBuilder().setReferences(references), start, end, limit, maxBytes, readTs);
     }
 
     /** Adds a range whose result the caller uses to the read set of a serializable transaction. */

@@ -151,8 +151,11 @@ class PushdownTest {
         createSplit("referenced");
         database.assertSame("UPDATE referenced SET n = MOD(id, 100)", "CREATE INDEX ON referenced (n)");
 
-        // A timestamp and the scan, although the ten rows are in ten Regions.
-        assertEquals(2, database.requests("SELECT v FROM referenced WHERE n = 7"));
+        // The ten rows are in ten Regions.
+        assertEquals(1, database.requests("SELECT v FROM referenced WHERE n = 7"));
+        database.assertSame("SELECT v FROM referenced WHERE n = 7 ORDER BY id");
+        // More rows than one request returns need a timestamp.
+        database.assertSame("SELECT v FROM referenced WHERE n BETWEEN 7 AND 11 ORDER BY id");
         database.assertSame(
                 "SELECT * FROM referenced WHERE n > 3 ORDER BY n, id",
                 "SELECT * FROM referenced WHERE id IN (1, 2, 500, 999)");
@@ -238,6 +241,7 @@ class PushdownTest {
     @Test
     void sumIsOfOneMomentDuringTransfersAndSplits() throws Exception {
         createSplit("accounts");
+        database.assertSame("UPDATE accounts SET v = LEAST(id, 1000 - id) / 8", "CREATE INDEX ON accounts (v)");
         CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
             try (Connection connection = database.connect()) {
                 for (int i = 1; i <= 200; i++) {
@@ -254,6 +258,11 @@ class PushdownTest {
         });
         do {
             assertEquals(List.of("1000|1000"), rows(database.flotilla, "SELECT COUNT(*), SUM(n) FROM accounts"));
+            // Both rows of each transfer have the same entry, and are in different Regions.
+            for (int v = 1; v < 25; v++) {
+                List<String> balances = rows(database.flotilla, "SELECT n FROM accounts WHERE v = " + v);
+                assertEquals(16, balances.stream().mapToInt(Integer::parseInt).sum());
+            }
         } while (!writer.isDone());
         writer.get();
     }

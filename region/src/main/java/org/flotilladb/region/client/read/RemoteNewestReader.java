@@ -14,13 +14,13 @@ import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.ReadNewestResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.ReplicaLatencies;
-import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.ReadObstacle;
 
 /**
@@ -62,9 +62,14 @@ public final class RemoteNewestReader {
         });
     }
 
-    /** A page of rows in ascending order, without locks. */
-    public CompletableFuture<Page> scan(
-            CompletableFuture<Route> route, byte[] start, byte[] end, int limit, int maxBytes) {
+    /**
+     * A page of rows in ascending order, without locks.
+     *
+     * @param references null unless the replica should add the rows to which the page refers
+     */
+    public CompletableFuture<PushdownPage> scan(
+            byte[] start, byte[] end, int limit, int maxBytes, RowReferences references) {
+        CompletableFuture<Route> route = client.cache().locate(start);
         ScanRequest.Builder scan = ScanRequest.newBuilder()
                 .setStart(ProtoBytes.wrap(start))
                 .setLimit(limit)
@@ -72,9 +77,17 @@ public final class RemoteNewestReader {
         if (end != null) {
             scan.setEnd(ProtoBytes.wrap(end));
         }
-        return send(route, ReadNewestRequest.newBuilder().setScan(scan))
-                .thenCompose(response ->
-                        route.thenApply(found -> TimestampReader.page(response.getScan(), found, start, end, false)));
+        ReadNewestRequest.Builder request = ReadNewestRequest.newBuilder().setScan(scan);
+        if (references != null) {
+            request.setReferences(references);
+        }
+        return send(route, request)
+                .thenCombine(
+                        route,
+                        (response, found) -> new PushdownPage(
+                                TimestampReader.page(response.getScan(), found, start, end, false),
+                                null,
+                                TimestampReader.pairs(response.getRowsList())));
     }
 
     private CompletableFuture<ReadNewestResponse> send(

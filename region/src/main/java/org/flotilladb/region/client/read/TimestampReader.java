@@ -320,7 +320,7 @@ public final class TimestampReader {
         });
     }
 
-    private static List<Pair> pairs(List<KeyValue> rows) {
+    static List<Pair> pairs(List<KeyValue> rows) {
         List<Pair> pairs = new ArrayList<>(rows.size());
         for (KeyValue row : rows) {
             pairs.add(new Pair(row.getKey().toByteArray(), row.getValue().toByteArray()));

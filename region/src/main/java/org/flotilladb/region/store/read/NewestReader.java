@@ -141,6 +141,12 @@ public final class NewestReader {
         return peers.find(key) != null;
     }
 
+    /** Whether a statement that has read a key can read another one without a further replica lease. */
+    boolean needsNoOtherLease(byte[] read, byte[] next) {
+        ReadState state = reader.states.view().at(next);
+        return state != null && (state.leads() || state.keys().contains(read));
+    }
+
     /** False if the replica of a key does not have all other keys. */
     boolean areInOneRegion(byte[] key, List<ByteString> others) {
         RegionPeer peer = others.size() > 1 ? peers.find(key) : null;

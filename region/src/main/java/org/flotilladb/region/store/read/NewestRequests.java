@@ -7,6 +7,7 @@ import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.ReadNewestResponse;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
@@ -20,6 +21,8 @@ import org.flotilladb.region.store.common.RegionErrors;
  * moment, and the client sends no second request for the same statement: the two could see different moments.
  */
 public final class NewestRequests {
+    private static final int MAX_REFERENCED_BYTES = 1 << 20;
+
     private final NewestReader reader;
 
     public NewestRequests(NewestReader reader) {
@@ -49,12 +52,12 @@ public final class NewestRequests {
         }
     }
 
-    private static void read(NewestRows rows, ReadNewestRequest request, Consumer<RegionResponse> answer) {
+    private void read(NewestRows rows, ReadNewestRequest request, Consumer<RegionResponse> answer) {
         ReadNewestResponse.Builder response = ReadNewestResponse.newBuilder();
         boolean served;
         try {
             served = (request.hasScan()
-                            ? scan(rows, request.getScan(), response)
+                            ? scan(rows, request.getScan(), request.getReferences(), response)
                             : request.getKeysList().stream().allMatch(key -> get(rows, key, response)))
                     && readBeside(rows, request.getBeside(), response);
         } catch (RuntimeException e) {
@@ -92,7 +95,8 @@ public final class NewestRequests {
         return true;
     }
 
-    private static boolean scan(NewestRows rows, ScanRequest request, ReadNewestResponse.Builder response) {
+    private boolean scan(
+            NewestRows rows, ScanRequest request, RowReferences references, ReadNewestResponse.Builder response) {
         Page page = rows.scan(
                 request.getStart().toByteArray(),
                 request.getEnd().toByteArray(),
@@ -103,6 +107,25 @@ public final class NewestRequests {
             return false;
         }
         response.setScan(ScanPages.response(page));
+        long bytes = 0;
+        for (int i = 0;
+                i < Math.min(page.rows().size(), references.getMaxRows()) && bytes < MAX_REFERENCED_BYTES;
+                i++) {
+            ByteString key = references
+                    .getKeyPrefix()
+                    .concat(UnsafeByteOperations.unsafeWrap(page.rows().get(i).value()));
+            if (!reader.needsNoOtherLease(page.rows().get(i).key(), key.toByteArray())) {
+                break;
+            }
+            int before = response.getRowsCount();
+            if (!get(rows, key, response)) {
+                return false;
+            }
+            bytes += key.size()
+                    + (response.getRowsCount() > before
+                            ? response.getRows(before).getValue().size()
+                            : 0L);
+        }
         return true;
     }
 

@@ -111,6 +111,7 @@ final class DatabaseRights implements AccessRights {
     private boolean canRead(ReadNewestRequest request) {
         return request.getKeysList().stream().allMatch(this::canRead)
                 && (!request.hasScan() || canRead(request.getScan()))
+                && (!request.hasReferences() || contains(request.getReferences().getKeyPrefix()))
                 && (request.getBeside().isEmpty() || canRead(request.getBeside()));
     }
 

@@ -12,6 +12,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PrewriteRequest;
+import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
@@ -35,6 +36,11 @@ class DatabaseRightsTest {
         assertTrue(permits(rights, scan(own).setReferences(references(own))));
         assertFalse(permits(rights, scan(own).setReferences(references(FOREIGN))));
         assertFalse(permits(rights, scan(own).setReferences(references(ByteString.EMPTY))));
+        ReadNewestRequest.Builder newest =
+                ReadNewestRequest.newBuilder().setScan(scan(own).getScan());
+        assertTrue(permits(rights, RegionRequest.newBuilder().setReadNewest(newest.setReferences(references(own)))));
+        assertFalse(
+                permits(rights, RegionRequest.newBuilder().setReadNewest(newest.setReferences(references(FOREIGN)))));
     }
 
     @Test
