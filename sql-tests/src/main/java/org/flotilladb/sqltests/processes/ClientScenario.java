@@ -15,8 +15,12 @@ public enum ClientScenario {
     WRITES("GET", "BATCH_GET", "SCAN", "PREWRITE", "COMMIT", "TIMESTAMP", "LOCATE", "CLUSTER_INFO") {
         @Override
         void live(Connection first, Connection second, ScenarioRows rows) throws SQLException {
+            // Under READ COMMITTED these queries would read the newest versions.
+            first.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(0));
             read(first, "SELECT note FROM lives WHERE text = '" + rows.before() + "'");
+            first.commit();
+            first.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             rows.write(first);
         }
     },
