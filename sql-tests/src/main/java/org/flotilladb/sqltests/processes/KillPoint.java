@@ -76,8 +76,12 @@ public final class KillPoint {
         Envelope envelope = Envelope.parseFrom(ByteBuffer.wrap(frame, ID_BYTES, frame.length - ID_BYTES));
         boolean last = armed && message.test(envelope);
         if (last ? afterwards : !lost.test(envelope)) {
-            ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + frame.length);
-            to.write(whole.putInt(frame.length).put(frame).array());
+            byte[] body = withoutPacing(envelope).toByteArray();
+            ByteBuffer whole = ByteBuffer.allocate(Integer.BYTES + ID_BYTES + body.length);
+            to.write(whole.putInt(ID_BYTES + body.length)
+                    .put(frame, 0, ID_BYTES)
+                    .put(body)
+                    .array());
         }
         if (last) {
             dead = true;
@@ -85,5 +89,14 @@ public final class KillPoint {
             diedNs = System.nanoTime();
         }
         return !last;
+    }
+
+    /** A paced connection also has receipts and pieces of frames, which are no messages. */
+    private static Envelope withoutPacing(Envelope envelope) {
+        return envelope.hasHandshake()
+                ? envelope.toBuilder()
+                        .setHandshake(envelope.getHandshake().toBuilder().clearPacesFrames())
+                        .build()
+                : envelope;
     }
 }
