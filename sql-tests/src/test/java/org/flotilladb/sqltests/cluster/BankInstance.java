@@ -14,8 +14,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.FlotillaDataSource;
 
 /**
- * An application that transfers money until it ends. It prints "committed ID MILLISECONDS" or "failed CAUSE" for each transfer. Each line
- * of its input is a statement, and it prints "answer VALUE" for it.
+ * An application that transfers money until it ends. It prints "committed ID MILLISECONDS", with the time of its slowest write or
+ * commit, or "failed CAUSE" for each transfer. Each line of its input is a statement, and it prints "answer VALUE" for it.
  */
 final class BankInstance {
     static final int ACCOUNTS = 1000;
@@ -56,10 +56,10 @@ final class BankInstance {
     private static void work(Connection connection, long instance) {
         Random random = new Random(instance);
         for (long id = instance << 32; !ending; id++) {
-            long beganNs = System.nanoTime();
             try {
-                transfer(connection, id, random.nextInt(ACCOUNTS / 2), ACCOUNTS / 2 + random.nextInt(ACCOUNTS / 2));
-                System.out.println("committed " + id + " " + (System.nanoTime() - beganNs) / 1_000_000);
+                long longestNs = transfer(
+                        connection, id, random.nextInt(ACCOUNTS / 2), ACCOUNTS / 2 + random.nextInt(ACCOUNTS / 2));
+                System.out.println("committed " + id + " " + longestNs / 1_000_000);
             } catch (SQLException e) {
                 System.out.println(
                         "failed " + e.getSQLState() + " " + e.getMessage().replace('\n', ' '));
@@ -68,21 +68,32 @@ final class BankInstance {
         }
     }
 
-    private static void transfer(Connection connection, long id, int from, int to) throws SQLException {
+    private static long transfer(Connection connection, long id, int from, int to) throws SQLException {
         connection.setAutoCommit(false);
         try (PreparedStatement update =
                         connection.prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?");
                 PreparedStatement insert = connection.prepareStatement("INSERT INTO transfers VALUES (?)")) {
+            long longestNs = 0;
             for (int account : List.of(from, to)) {
                 update.setInt(1, account == from ? -1 : 1);
                 update.setInt(2, account);
-                update.executeUpdate();
+                longestNs = Math.max(longestNs, durationNs(update::executeUpdate));
             }
             insert.setLong(1, id);
-            insert.executeUpdate();
-            connection.commit();
+            longestNs = Math.max(longestNs, durationNs(insert::executeUpdate));
+            return Math.max(longestNs, durationNs(connection::commit));
         } finally {
             connection.rollback();
         }
+    }
+
+    private interface Write {
+        void run() throws SQLException;
+    }
+
+    private static long durationNs(Write write) throws SQLException {
+        long beganNs = System.nanoTime();
+        write.run();
+        return System.nanoTime() - beganNs;
     }
 }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The name server is a file for each process, which Java reads for each look-up.
  *
  * <p>{@code flotilla.rounds} is the number of replacements of all instances, {@code flotilla.megabytes} the size of further rows, and
- * {@code flotilla.maxWaitMs} a limit for the longest transfer during an orderly end, which is otherwise only printed.
+ * {@code flotilla.maxWaitMs} a limit for the longest write during an orderly end, which is otherwise only printed.
  */
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
@@ -210,7 +210,7 @@ class RollingDeploymentTest {
         running.forEach(Instance::awaitTransfers);
         measures = false;
         System.out.printf(
-                "%d ended in %d ms, %d remain; longest transfer so far: %d ms%n",
+                "%d ended in %d ms, %d remain; longest write so far: %d ms%n",
                 count, tookMs, running.size(), longestMs.get());
         return ending;
     }
