@@ -163,7 +163,7 @@ public final class MemoryKvStore implements KvStore {
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
             Node near = family == Family.WRITE ? versionsLeaf : null;
-            int at = near == null ? 0 : OrderedTree.lowerBound(near, key);
+            int at = near == null || !OrderedTree.maySurround(near, key) ? 0 : OrderedTree.lowerBound(near, key);
             return at > 0 && at < near.size ? pairBelow(near, at, upper) : search(family, key, upper);
         }
 

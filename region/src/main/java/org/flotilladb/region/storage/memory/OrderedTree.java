@@ -161,6 +161,12 @@ final class OrderedTree {
         return leaf.countBelow(key, false);
     }
 
+    /** False if a key is certainly not between the first and the last key of a leaf. Reads none of its keys. */
+    static boolean maySurround(Node leaf, byte[] key) {
+        int head = head(key, leaf.prefixLength);
+        return leaf.heads[0] <= head && head <= leaf.heads[leaf.size - 1];
+    }
+
     /** The index of the child of an inner node that may contain {@code key}. {@code size} is the number of children. */
     static int childIndex(Node inner, byte[] key) {
         return inner.countBelow(key, true);
