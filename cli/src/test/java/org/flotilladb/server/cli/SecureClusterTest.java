@@ -214,9 +214,13 @@ class SecureClusterTest {
             nodes.remove(2).close();
             nodes.remove(1).close();
             source.setLoginTimeout(1);
-            assertEquals(
-                    "08001",
-                    assertThrows(SQLException.class, source::getConnection).getSQLState());
+            SQLException refusal = assertThrows(SQLException.class, () -> {
+                // If the last node leads, it answers until its lease ends.
+                while (!Thread.currentThread().isInterrupted()) {
+                    source.getConnection().close();
+                }
+            });
+            assertEquals("08001", refusal.getSQLState(), refusal.getMessage());
         }
         SQLException first = assertThrows(SQLException.class, () -> value(impatient, "SA", "first", "SELECT 1"));
         assertEquals("08001", first.getSQLState(), first.getMessage());
