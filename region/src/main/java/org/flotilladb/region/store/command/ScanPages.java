@@ -2,10 +2,13 @@ package org.flotilladb.region.store.command;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.proto.ScanResponse;
 import org.flotilladb.region.runtime.KvReader.Pair;
@@ -16,6 +19,8 @@ public final class ScanPages {
     static final int MAX_BYTES = 4 << 20;
     private static final int MAX_ROWS = 4096;
     private static final int MAX_ROWS_FOR_PROGRAM = 512;
+
+    private static final int MAX_REFERENCED_BYTES = 1 << 20;
 
     private ScanPages() {}
 
@@ -67,5 +72,29 @@ public final class ScanPages {
             response.setLocked(page.locked());
         }
         return response.build();
+    }
+
+    /**
+     * The rows to which the entries of an index page refer, up to the limit of the request and a megabyte.
+     *
+     * @param values returns the value of a key, or null to omit its row
+     */
+    public static List<KeyValue> referenced(Page page, RowReferences references, UnaryOperator<byte[]> values) {
+        List<KeyValue> rows = new ArrayList<>();
+        long bytesLeft = MAX_REFERENCED_BYTES;
+        for (int i = 0; i < Math.min(page.rows().size(), references.getMaxRows()) && bytesLeft > 0; i++) {
+            ByteString key = references
+                    .getKeyPrefix()
+                    .concat(UnsafeByteOperations.unsafeWrap(page.rows().get(i).value()));
+            byte[] value = values.apply(key.toByteArray());
+            bytesLeft -= key.size() + (value == null ? 0L : value.length);
+            if (value != null && bytesLeft >= 0) {
+                rows.add(KeyValue.newBuilder()
+                        .setKey(key)
+                        .setValue(UnsafeByteOperations.unsafeWrap(value))
+                        .build());
+            }
+        }
+        return rows;
     }
 }

@@ -10,7 +10,6 @@ import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
-import org.flotilladb.proto.RowReferences;
 import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
@@ -26,8 +25,6 @@ import org.flotilladb.region.store.replica.RegionPeer;
  * the loop. Safe for use by many threads.
  */
 public final class TimestampRequests {
-    private static final int MAX_REFERENCED_BYTES = 1 << 20;
-
     private final PeersByKey peers;
     private final LocalReads reader;
     private final ProgramScans programScans;
@@ -143,24 +140,13 @@ public final class TimestampRequests {
         if (page == Page.NOT_SERVED || page.locked() != null || !isAddressed(peer, read.getContext())) {
             return null;
         }
-        RegionResponse.Builder response = RegionResponse.newBuilder().setScan(ScanPages.response(page));
-        addReferenced(page, read.getReferences(), request.getReadTs(), response);
-        return response.build();
-    }
-
-    /** The rows may be in any Region that this Store leads. Each is checked like a read of its own. */
-    private void addReferenced(Page page, RowReferences references, long readTs, RegionResponse.Builder response) {
-        long bytesLeft = MAX_REFERENCED_BYTES;
-        for (int i = 0; i < Math.min(page.rows().size(), references.getMaxRows()) && bytesLeft > 0; i++) {
-            ByteString key = references
-                    .getKeyPrefix()
-                    .concat(UnsafeByteOperations.unsafeWrap(page.rows().get(i).value()));
-            byte[] value = reader.get(key.toByteArray(), readTs).value();
-            bytesLeft -= key.size() + (value == null ? 0L : value.length);
-            if (value != null && bytesLeft >= 0) {
-                response.addReferencedRows(
-                        KeyValue.newBuilder().setKey(key).setValue(UnsafeByteOperations.unsafeWrap(value)));
-            }
-        }
+        // The rows may be in any Region that this Store leads. Each is checked like a read of its own.
+        return RegionResponse.newBuilder()
+                .setScan(ScanPages.response(page))
+                .addAllReferencedRows(ScanPages.referenced(
+                        page,
+                        read.getReferences(),
+                        key -> reader.get(key, request.getReadTs()).value()))
+                .build();
     }
 }

@@ -21,8 +21,6 @@ import org.flotilladb.region.store.common.RegionErrors;
  * moment, and the client sends no second request for the same statement: the two could see different moments.
  */
 public final class NewestRequests {
-    private static final int MAX_REFERENCED_BYTES = 1 << 20;
-
     private final NewestReader reader;
 
     public NewestRequests(NewestReader reader) {
@@ -97,36 +95,20 @@ public final class NewestRequests {
 
     private boolean scan(
             NewestRows rows, ScanRequest request, RowReferences references, ReadNewestResponse.Builder response) {
+        byte[] start = request.getStart().toByteArray();
         Page page = rows.scan(
-                request.getStart().toByteArray(),
-                request.getEnd().toByteArray(),
-                false,
-                ScanPages.maxRows(request),
-                ScanPages.maxBytes(request));
+                start, request.getEnd().toByteArray(), false, ScanPages.maxRows(request), ScanPages.maxBytes(request));
         if (page == Page.NOT_SERVED) {
             return false;
         }
-        response.setScan(ScanPages.response(page));
-        long bytes = 0;
-        for (int i = 0;
-                i < Math.min(page.rows().size(), references.getMaxRows()) && bytes < MAX_REFERENCED_BYTES;
-                i++) {
-            ByteString key = references
-                    .getKeyPrefix()
-                    .concat(UnsafeByteOperations.unsafeWrap(page.rows().get(i).value()));
-            if (!reader.needsNoOtherLease(page.rows().get(i).key(), key.toByteArray())) {
-                break;
-            }
-            int before = response.getRowsCount();
-            if (!get(rows, key, response)) {
-                return false;
-            }
-            bytes += key.size()
-                    + (response.getRowsCount() > before
-                            ? response.getRows(before).getValue().size()
-                            : 0L);
-        }
-        return true;
+        response.setScan(ScanPages.response(page))
+                .addAllRows(ScanPages.referenced(
+                        page,
+                        references,
+                        key -> reader.needsNoOtherLease(start, key)
+                                ? rows.get(key).value()
+                                : null));
+        return rows.obstacle() == null;
     }
 
     /**
