@@ -26,7 +26,7 @@ final class BlockCache {
     private static final long MAX_HISTORY_BYTES = 1 << 20;
 
     /** About a minute. A block that was not read for so long makes room for large scans. */
-    private static final int IDLE_TICKS = 600;
+    static final int IDLE_TICKS = 600;
 
     private static final int SLOTS_PER_TICK = 1024;
 
@@ -140,11 +140,7 @@ final class BlockCache {
             hashes = new int[1 << MISSED_KEYS_BITS];
             missedKeys = hashes;
         }
-        // FNV-1a. Arrays.hashCode has few values for keys that differ in their last bytes.
-        int hash = 0x811c9dc5;
-        for (byte each : key) {
-            hash = (hash ^ (each & 0xff)) * 0x01000193;
-        }
+        int hash = (int) KeyFilter.hash(key);
         int at = hash * 0x9e3779b9 >>> (Integer.SIZE - MISSED_KEYS_BITS);
         boolean isKnown = hashes[at] == hash;
         hashes[at] = hash;

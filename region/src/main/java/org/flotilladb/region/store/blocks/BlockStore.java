@@ -57,21 +57,29 @@ public final class BlockStore implements KvStore {
      */
     public @Nullable Pair newest(byte[] key) {
         RowBlock block = cache.at(key);
-        if (block == null && !filters.lacks(key, visibleBatch)) {
-            Pair found = MvccCommands.newest(stored, key);
-            if (found == null) {
-                filters.missed(key);
-            }
-            return found;
+        if (block == null) {
+            return filters.lacks(key, visibleBatch) ? observed(key, null) : seekNewest(key);
         }
-        int at = block == null ? -1 : block.find(key);
-        BlockRow row = block == null || at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
-        if (block != null && row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
+        int at = block.find(key);
+        BlockRow row = at < 0 ? BlockRow.withoutVersion(key) : block.row(at);
+        if (row.commitTs() == 0 && block.horizon.purgedTs() > 0) {
             return MvccCommands.newest(stored, key);
         }
         Pair version = row.newestTs() == 0
                 ? null
                 : new Pair(MvccKeys.write(key, row.newestTs()), row.lockTs() > 0 ? row.lockVersion() : row.version());
+        return observed(key, version);
+    }
+
+    private @Nullable Pair seekNewest(byte[] key) {
+        Pair found = MvccCommands.newest(stored, key);
+        if (found == null) {
+            filters.missed(key);
+        }
+        return found;
+    }
+
+    private @Nullable Pair observed(byte[] key, @Nullable Pair version) {
         if (settings.observer() != null) {
             settings.observer().foundNewest(stored, key, version);
         }

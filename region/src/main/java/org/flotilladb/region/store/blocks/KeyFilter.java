@@ -32,7 +32,7 @@ final class KeyFilter {
         this.words = new AtomicLongArray(maxKeys / KEYS_PER_WORD + 1);
     }
 
-    /** FNV-1a. Its last step moves the last bytes, in which most keys differ, into all bits. */
+    /** FNV-1a, mixed once more. Arrays.hashCode has few values for keys that differ in their last bytes. */
     static long hash(byte[] key) {
         long hash = 0xcbf29ce484222325L;
         for (byte each : key) {

@@ -33,9 +33,6 @@ final class KeyFilters {
     private static final int BLOCKS_PER_FILTER = 64;
     private static final int SHARE_OF_BLOCK_MEMORY = 4;
 
-    /** About a minute. */
-    private static final int EVICTION_TICKS = 600;
-
     /** A filter is given up if more keys are written to its span during the scan. */
     private static final int MAX_WRITTEN_KEYS = 1 << 14;
 
@@ -202,7 +199,7 @@ final class KeyFilters {
 
     /** Evicts the filters that were not used for a minute, if there is no room for others. */
     synchronized void tick() {
-        if (++ticks % EVICTION_TICKS == 0 && !hasRoom()) {
+        if (++ticks % BlockCache.IDLE_TICKS == 0 && !hasRoom()) {
             for (KeyFilter filter : byStart.values()) {
                 if (!filter.isUsed) {
                     remove(filter);
