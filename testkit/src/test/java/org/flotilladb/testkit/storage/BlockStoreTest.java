@@ -315,6 +315,16 @@ class BlockStoreTest {
     }
 
     @Test
+    void storeInMemoryKeepsNoCopyOfRowsThatReplaceDeletedOnes() {
+        open(true, new BlockMemory(1 << 24));
+        write(0, 1000, WriteRecord.delete(1));
+        assertEquals(0, scan(0, 20_000, false, 100));
+        assertTrue(store.blockBytes() > 0);
+        write(0, 20_000, WriteRecord.put(1, VALUE));
+        assertTrue(store.blockBytes() < 2000 * VALUE.length, () -> store.blockBytes() + " bytes");
+    }
+
+    @Test
     void storeInMemoryKeepsNoCopyOfLiveRows() {
         open(true, new BlockMemory(1 << 20));
         write(0, 1000, WriteRecord.put(1, VALUE));

@@ -36,6 +36,7 @@ final class BlockCache {
     private static final int MISSED_KEYS_BITS = 14;
 
     private final BlockSettings settings;
+    private final boolean keepsLiveRows;
     private final FailPoints failPoints;
     private final SlotIndex slots = new SlotIndex();
     private final SlotQueue probation = new SlotQueue();
@@ -47,8 +48,10 @@ final class BlockCache {
     private long historyBytes;
     private long historyFrom;
 
-    /** Whether a reader has ever offered a block. Until then writes cost nothing. */
+    /** Whether a reader has offered a block. Otherwise writes cost nothing. */
     private boolean isInUse;
+    /** Whether the history was too short for the last load. */
+    private boolean awaitsLoad;
 
     /** The hashes of keys that were missing while there was no room. Races only change which keys are loaded. */
     private int @Nullable [] missedKeys;
@@ -59,7 +62,9 @@ final class BlockCache {
     private volatile int ticks;
     private volatile int loads;
 
-    BlockCache(BlockSettings settings, FailPoints failPoints) {
+    /** @param keepsLiveRows false if the data store finds them as fast. Then only blocks with many deleted keys are kept */
+    BlockCache(BlockSettings settings, boolean keepsLiveRows, FailPoints failPoints) {
+        this.keepsLiveRows = keepsLiveRows;
         this.settings = settings;
         this.failPoints = failPoints;
     }
@@ -164,7 +169,8 @@ final class BlockCache {
             isInUse = true;
             settings.memory().join();
         }
-        if (closed || batch < historyFrom) {
+        awaitsLoad = batch < historyFrom;
+        if (closed || awaitsLoad) {
             return;
         }
         KeySpan span = new KeySpan(
@@ -208,6 +214,9 @@ final class BlockCache {
 
     /** Applies a write batch. The data store must not have it yet. */
     synchronized void apply(long batch, RowWrites writes) {
+        if (sizeBytes == 0 && !keepsLiveRows && !awaitsLoad) {
+            endUse();
+        }
         if (!isInUse) {
             historyFrom = batch;
             return;
@@ -230,8 +239,9 @@ final class BlockCache {
 
     private void change(BlockSlot slot, List<RowChange> changes) {
         RowBlock next = slot.block.after(changes);
-        if (next.storedKeys() == 1 && slot.block.liveRows * next.liveRows == 0 && !slot.isUsed) {
-            // Only the commit that inserts or deletes this key has needed it, such as that of an index entry.
+        // Only the commit that inserts or deletes this key has needed it, such as that of an index entry.
+        boolean wasForCommit = next.storedKeys() == 1 && slot.block.liveRows * next.liveRows == 0 && !slot.isUsed;
+        if (wasForCommit || !keeps(next)) {
             remove(slot);
             return;
         }
@@ -271,7 +281,14 @@ final class BlockCache {
         }
     }
 
+    private boolean keeps(RowBlock block) {
+        return keepsLiveRows || 2L * block.liveRows <= block.storedKeys();
+    }
+
     private void insert(RowBlock block) {
+        if (!keeps(block)) {
+            return;
+        }
         BlockSlot slot = new BlockSlot(block, ticks, loads);
         // First, because a reader may run out of heap here, and the Store continues then.
         slots.add(slot);
@@ -334,13 +351,18 @@ final class BlockCache {
         }
     }
 
-    synchronized void close() {
+    private void endUse() {
         if (isInUse) {
             settings.memory().leave();
         }
         isInUse = false;
-        closed = true;
         history.clear();
+        historyBytes = 0;
+    }
+
+    synchronized void close() {
+        endUse();
+        closed = true;
         removeOverlapping(KeySpan.ALL);
         sizeBytes = 0;
     }

@@ -38,7 +38,7 @@ public final class BlockStore implements KvStore {
         this.stored = stored;
         this.settings = settings;
         this.failPoints = failPoints;
-        this.cache = new BlockCache(settings, failPoints);
+        this.cache = new BlockCache(settings, !stored.isInMemory(), failPoints);
         this.filters = new KeyFilters(stored, settings, background);
     }
 
