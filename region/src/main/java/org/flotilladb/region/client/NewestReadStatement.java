@@ -29,6 +29,8 @@ import org.flotilladb.region.runtime.StaleReads;
  * <p>The thread of the transaction's caller uses this class. Any thread may call {@link #end}.
  */
 public final class NewestReadStatement {
+    private static final int MIN_PREFETCHED = 3;
+
     private final Transaction transaction;
     private final RegionClient client;
     /** Volatile, because another thread may end the transaction during the statement. */
@@ -134,6 +136,13 @@ public final class NewestReadStatement {
     Read tryPeek(byte[] key) {
         NewestRows now = rows;
         return now == null ? Read.NOT_SERVED : now.peek(key);
+    }
+
+    void prefetch(List<byte[]> keys) {
+        NewestRows now = rows;
+        if (now != null && keys.size() >= MIN_PREFETCHED) {
+            now.prefetch(keys);
+        }
     }
 
     Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {

@@ -300,6 +300,7 @@ public final class Transaction {
     private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
         List<byte[]> values = Arrays.asList(new byte[keys.size()][]);
         List<Integer> missing = new ArrayList<>();
+        newest.prefetch(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i);
             WriteBuffer.Change own = merged ? buffer().get(key) : null;

@@ -86,6 +86,9 @@ public interface KvStore extends KvReader, AutoCloseable {
 
     /** A view of the data that does not change. */
     interface KvSnapshot extends KvReader, AutoCloseable {
+        /** Announces the keys of the next calls of {@link #first} for {@link Family#WRITE}, in their order. Changes no result. */
+        default void prefetchVersions(byte[][] keys) {}
+
         @Override
         void close();
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.region.runtime;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
@@ -20,6 +21,9 @@ public interface NewestRows extends AutoCloseable {
 
     /** As {@link #get}, but the value may be of a later moment than the other results. */
     Read peek(byte[] key);
+
+    /** Announces the keys of the next calls of {@link #get}, in their order. Changes no result. */
+    void prefetch(List<byte[]> keys);
 
     /** A page of rows as in {@link LocalReads#scan}, or {@link Page#NOT_SERVED}. */
     Page scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes);

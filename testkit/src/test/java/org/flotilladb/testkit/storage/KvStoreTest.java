@@ -14,7 +14,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvReader.Pair;
@@ -100,6 +102,31 @@ class KvStoreTest {
             }
         }
         return keys;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void announcedKeysChangeNoResult(Kind kind) {
+        open(kind);
+        Random random = new Random(1);
+        TreeSet<String> stored = new TreeSet<>();
+        for (int round = 0; round < 60; round++) {
+            try (KvSnapshot snapshot = store.snapshot()) {
+                List<String> keys = random.ints(round % 20, 0, 9999)
+                        .mapToObj(n -> "row" + n)
+                        .toList();
+                snapshot.prefetchVersions(keys.stream().map(KvStoreTest::bytes).toArray(byte[][]::new));
+                for (String announced : keys) {
+                    String key = random.nextInt(4) == 0 ? "row" + random.nextInt(9999) : announced;
+                    KvReader.Pair found = snapshot.first(Family.WRITE, bytes(key), null);
+                    assertEquals(stored.ceiling(key), found == null ? null : text(found.key()));
+                }
+            }
+            List<String> added =
+                    random.ints(2L * round, 0, 9999).mapToObj(n -> "row" + n).toList();
+            put(Family.WRITE, added.toArray(String[]::new));
+            stored.addAll(added);
+        }
     }
 
     @ParameterizedTest

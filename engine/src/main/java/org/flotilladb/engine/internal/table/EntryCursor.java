@@ -35,8 +35,7 @@ final class EntryCursor implements Cursor, RowsAhead {
     private final KeyCursor entries;
     private final long mark;
     private final int distinctColumns;
-    /** Whether a row is read alone: in this process a batch saves nothing, and the results of a program must not be read ahead. */
-    private final boolean readsAlone;
+    private final boolean isLocal;
 
     /** Entries that were read before H2 has asked for them. */
     private final ArrayDeque<EntryRow> ahead = new ArrayDeque<>(0);
@@ -46,6 +45,8 @@ final class EntryCursor implements Cursor, RowsAhead {
     private int batchSize;
     private int seen;
     private boolean ended;
+    /** Whether H2 has passed an entry whose row was not read. */
+    private boolean skipsRows;
 
     /** @param entries null if the caller has the entries, see {@link #rowOf} */
     EntryCursor(SessionLocal session, EntryIndex index, KeyCursor entries, long mark, Search search) {
@@ -56,7 +57,7 @@ final class EntryCursor implements Cursor, RowsAhead {
         this.entries = entries;
         this.mark = mark;
         this.distinctColumns = search.distinctColumns();
-        this.readsAlone = use.isCovered() || (use != RowUse.ALWAYS && index.isLocal());
+        this.isLocal = index.isLocal();
         this.batchSize = search.rowCount() > 0 ? Math.min(search.rowCount(), MAX_BATCH) : FIRST_BATCH;
     }
 
@@ -64,6 +65,7 @@ final class EntryCursor implements Cursor, RowsAhead {
     public boolean next() {
         if (current != null) {
             current.isPassed = true;
+            skipsRows |= !current.isRead;
         }
         do {
             current = ahead.isEmpty() ? readEntry() : ahead.remove();
@@ -151,6 +153,9 @@ final class EntryCursor implements Cursor, RowsAhead {
     }
 
     Row stored(EntryRow row) {
+        // In this process a batch saves less than one row in vain costs. The results of a program must not be read
+        // ahead.
+        boolean readsAlone = use.isCovered() || (isLocal && skipsRows);
         if (!row.isRead && !row.isPassed && !readsAlone) {
             readBatch();
         } else if (!row.isRead) {

@@ -143,6 +143,12 @@ public final class MemoryKvStore implements KvStore {
         return upper != null && Arrays.compareUnsigned(found, upper) >= 0 ? null : new Pair(found, leaf.values[at]);
     }
 
+    /** Reads bytes of a key and its value. They are scattered over the heap, and their cache misses overlap if nothing lies between. */
+    private static int touch(Node leaf, int at) {
+        byte[] value = leaf.values[at];
+        return leaf.keys[at].length + (value.length == 0 ? 0 : value[value.length / 2] + value[value.length - 1]);
+    }
+
     private static final class Snapshot implements KvSnapshot {
         private final Node[] roots;
         /** The leaf of the last version that was found. Rows that a query reads in turn were often inserted in turn. */
@@ -150,6 +156,13 @@ public final class MemoryKvStore implements KvStore {
 
         /** The first search of a statement is for the version of the catalog, which is far from its rows. */
         private boolean hasSearched;
+        /** The leaves of the keys that were announced. */
+        private Node[] expectedLeaves = {};
+
+        private int nextExpected;
+        /** Keeps the compiler from removing the reads of {@link #touch}. */
+        @SuppressWarnings("UnusedVariable")
+        private int touched;
 
         Snapshot(Node[] roots) {
             this.roots = roots;
@@ -162,9 +175,38 @@ public final class MemoryKvStore implements KvStore {
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
+            if (family == Family.WRITE && nextExpected < expectedLeaves.length) {
+                versionsLeaf = expectedLeaves[nextExpected++];
+            }
             Node near = family == Family.WRITE ? versionsLeaf : null;
             int at = near == null || !OrderedTree.maySurround(near, key) ? 0 : OrderedTree.lowerBound(near, key);
             return at > 0 && at < near.size ? pairBelow(near, at, upper) : search(family, key, upper);
+        }
+
+        /** Each loop has one cache miss for each key, and the processor waits for them together. */
+        @Override
+        public void prefetchVersions(byte[][] keys) {
+            Node[] leaves = new Node[keys.length];
+            Arrays.fill(leaves, roots[Family.WRITE.ordinal()]);
+            int sum = 0;
+            while (keys.length > 0 && !leaves[0].leaf()) {
+                for (int i = 0; i < keys.length; i++) {
+                    leaves[i] = leaves[i].children[OrderedTree.childIndex(leaves[i], keys[i])];
+                }
+                for (Node node : leaves) {
+                    sum += OrderedTree.touch(node);
+                }
+            }
+            int[] at = new int[keys.length];
+            for (int i = 0; i < keys.length; i++) {
+                at[i] = OrderedTree.guessPosition(leaves[i], keys[i]);
+            }
+            for (int i = 0; i < keys.length; i++) {
+                sum += at[i] < leaves[i].size ? touch(leaves[i], at[i]) : 0;
+            }
+            touched = sum;
+            expectedLeaves = leaves;
+            nextExpected = 0;
         }
 
         private Pair search(Family family, byte[] key, byte[] upper) {
@@ -260,16 +302,10 @@ public final class MemoryKvStore implements KvStore {
             this.upper = upper;
         }
 
-        /**
-         * Reads a byte of the next keys and values. They are scattered over the heap, and in one loop their cache misses
-         * overlap.
-         */
         private void touchAhead(Node leaf, int from) {
             int sum = 0;
             for (int i = from; i < Math.min(keysInBounds, from + TOUCHED_ENTRIES); i++) {
-                byte[] value = leaf.values[i];
-                sum += leaf.keys[i].length
-                        + (value.length == 0 ? 0 : value[value.length / 2] + value[value.length - 1]);
+                sum += touch(leaf, i);
             }
             touched = sum;
         }

@@ -1,5 +1,8 @@
 package org.flotilladb.region.storage.memory;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -9,6 +12,8 @@ import java.util.Arrays;
  */
 final class OrderedTree {
     static final int MAX = 48;
+
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     /** A leaf (children is null) or an inner node, where keys[i] is the smallest key in children[i + 1]. */
     static final class Node {
@@ -21,6 +26,8 @@ final class OrderedTree {
         /** The length of a prefix that all keys of this node have. */
         private int prefixLength;
 
+        /** The last four bytes of that prefix, which tell most nodes apart. */
+        private int prefixEnd;
         /** The four bytes after the prefix of each key. A search compares them, and so avoids a cache miss for each key. */
         private int[] heads;
 
@@ -49,10 +56,24 @@ final class OrderedTree {
             if (count > 0) {
                 int differsAt = Arrays.mismatch(keys[0], keys[count - 1]);
                 prefixLength = differsAt < 0 ? keys[0].length : differsAt;
+                prefixEnd = prefixEnd(keys[0]);
             }
             for (int i = 0; i < count; i++) {
                 heads[i] = head(keys[i], prefixLength);
             }
+        }
+
+        private int prefixEnd(byte[] key) {
+            return prefixLength < Integer.BYTES ? 0 : head(key, prefixLength - Integer.BYTES);
+        }
+
+        private int countHeadsBelow(int head) {
+            int count = keyCount();
+            int below = 0;
+            while (below < count && heads[below] < head) {
+                below++;
+            }
+            return below;
         }
 
         /** Inserts a key. {@code size} counts it already. */
@@ -99,12 +120,10 @@ final class OrderedTree {
                 return 0;
             }
             int head = head(key, prefixLength);
-            int low = 0;
-            while (low < count && heads[low] < head) {
-                low++;
-            }
-            // The caller usually reads this key next, so the comparison costs no additional cache miss.
-            int order = comparePrefix(key, Math.min(low, count - 1));
+            int low = countHeadsBelow(head);
+            // Every key has the prefix. The caller reads this key of a leaf next, and all searches read that of an
+            // inner node.
+            int order = comparePrefix(key, leaf() ? Math.min(low, count - 1) : 0);
             if (order != 0) {
                 return order < 0 ? 0 : count;
             }
@@ -129,6 +148,9 @@ final class OrderedTree {
 
     /** Four bytes of a key, padded with zeros, as a number whose signed order is the order of the bytes. */
     private static int head(byte[] key, int from) {
+        if (from + Integer.BYTES <= key.length) {
+            return (int) INTS.get(key, from) ^ Integer.MIN_VALUE;
+        }
         int head = 0;
         for (int i = from; i < from + Integer.BYTES; i++) {
             head = head << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
@@ -164,7 +186,20 @@ final class OrderedTree {
     /** False if a key is certainly not between the first and the last key of a leaf. Reads none of its keys. */
     static boolean maySurround(Node leaf, byte[] key) {
         int head = head(key, leaf.prefixLength);
-        return leaf.heads[0] <= head && head <= leaf.heads[leaf.size - 1];
+        return leaf.size > 0
+                && leaf.prefixEnd == leaf.prefixEnd(key)
+                && leaf.heads[0] <= head
+                && head <= leaf.heads[leaf.size - 1];
+    }
+
+    /** The likely result of {@link #lowerBound}. Reads no key of the leaf. */
+    static int guessPosition(Node leaf, byte[] key) {
+        return leaf.countHeadsBelow(head(key, leaf.prefixLength));
+    }
+
+    /** Reads each cache line of the heads of a node. */
+    static int touch(Node node) {
+        return node.heads[0] + node.heads[MAX / 3] + node.heads[2 * MAX / 3] + node.heads[MAX - 1];
     }
 
     /** The index of the child of an inner node that may contain {@code key}. {@code size} is the number of children. */
@@ -239,6 +274,7 @@ final class OrderedTree {
         copy.keys = node.keys;
         copy.heads = node.heads;
         copy.prefixLength = node.prefixLength;
+        copy.prefixEnd = node.prefixEnd;
         copy.sharesKeys = true;
         if (node.leaf()) {
             copy.values = node.values.clone();

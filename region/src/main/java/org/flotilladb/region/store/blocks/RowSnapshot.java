@@ -1,5 +1,7 @@
 package org.flotilladb.region.store.blocks;
 
+import java.util.Arrays;
+import java.util.List;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads.Page;
@@ -56,6 +58,15 @@ public final class RowSnapshot implements AutoCloseable {
         }
         Read read = row >= 0 && block.hasValue(row) ? new Read(value(block, row, key), null) : Read.ABSENT;
         return observed(key, readTs, bypass, read);
+    }
+
+    /** Announces the keys of the next calls of {@link #get}. */
+    public void prefetch(List<byte[]> keys) {
+        if (store.isInMemory()) {
+            byte[][] prefixes = new byte[keys.size()][];
+            Arrays.setAll(prefixes, i -> MvccKeys.prefix(keys.get(i)));
+            stored.prefetchVersions(prefixes);
+        }
     }
 
     /** Reads a key that is not worth an eviction. */

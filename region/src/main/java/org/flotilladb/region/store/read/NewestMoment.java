@@ -176,6 +176,10 @@ final class NewestMoment {
                 : Read.NOT_SERVED;
     }
 
+    void prefetch(List<byte[]> keys) {
+        moment.prefetch(keys);
+    }
+
     Page scan(KeySpan span, boolean reverse, int limit, int maxBytes) {
         ReadState state = reverse ? enter(moment.states.first(span, true), span.start()) : enter(span.start());
         KeySpan part = state == null ? null : admit(state, span.within(state.keys()), reverse, false);

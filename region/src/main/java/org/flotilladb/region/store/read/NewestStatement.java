@@ -59,6 +59,11 @@ final class NewestStatement implements NewestRows {
         return read(key, true);
     }
 
+    @Override
+    public synchronized void prefetch(List<byte[]> keys) {
+        moment.prefetch(keys);
+    }
+
     private synchronized Read read(byte[] key, boolean peeks) {
         if (!serves()) {
             return Read.NOT_SERVED;

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.read;
 
+import java.util.List;
 import java.util.Objects;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.LeaseClock.Lease;
@@ -63,6 +64,12 @@ final class ReadMoment implements AutoCloseable {
             clock = store.leases.read();
         }
         return store.leases.holds(lease, clock);
+    }
+
+    void prefetch(List<byte[]> keys) {
+        if (rows != null) {
+            rows.prefetch(keys);
+        }
     }
 
     Read get(ReadState state, byte[] key, long readTs) {
