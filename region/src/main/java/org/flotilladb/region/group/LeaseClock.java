@@ -18,6 +18,8 @@ public final class LeaseClock {
     /** A valid lease started at most E ago, and two notes are at least E/256 apart. */
     private static final int NOTES = 512;
 
+    private static final int MAX_READINGS = 3;
+
     private final Clock clock;
     private final FailPoints failPoints;
     private final double slowest;
@@ -79,11 +81,19 @@ public final class LeaseClock {
 
     /** The monotonic time. Also records the difference between wall time and monotonic time. */
     public long nowNs() {
-        long now = clock.nanoTime();
-        // The monotonic clock is read first, so that a suspension between the two reads is detected.
-        long ahead = aheadNs(now);
-        // If the thread was paused between the reads, the difference is too large by at most this value.
-        long inDoubtNs = clock.nanoTime() - now;
+        long now;
+        long ahead;
+        long inDoubtNs;
+        int readings = 0;
+        do {
+            now = clock.nanoTime();
+            // The monotonic clock is read first, so that a suspension between the two reads is detected.
+            ahead = aheadNs(now);
+            // If the thread was paused between the reads, the difference is too large by at most this value. It would
+            // look
+            // like a suspension.
+            inDoubtNs = clock.nanoTime() - now;
+        } while (inDoubtNs > MS && ++readings < MAX_READINGS);
         long backNs = leastAheadNs - ahead;
         if (lastAheadNs != Long.MIN_VALUE && backNs > 2 * MS + (long) ((now - lastNs) * slowest)) {
             setBackNs += backNs;

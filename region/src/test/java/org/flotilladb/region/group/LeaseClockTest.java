@@ -121,6 +121,15 @@ class LeaseClockTest {
     }
 
     @Test
+    void threadThatIsPausedBetweenTheClocksReportsNoJump() {
+        Lease lease = begin();
+        clock.pauseBeforeWallMs = 200;
+        leases.nowNs();
+        assertFalse(leases.takeJump());
+        assertTrue(leases.holds(lease));
+    }
+
+    @Test
     void groupWithOneMemberNeedsNoClock() {
         clock.suspend(3_600_000);
         assertTrue(leases.holds(leases.until(Long.MAX_VALUE)));
@@ -132,6 +141,7 @@ class LeaseClockTest {
     private static final class MachineClock implements Clock {
         long monotonicNs = 77;
         long wallNs = 1_700_000_000_000L * MS;
+        long pauseBeforeWallMs;
 
         @Override
         public long nanoTime() {
@@ -140,6 +150,8 @@ class LeaseClockTest {
 
         @Override
         public long wallMs() {
+            pass(pauseBeforeWallMs, 1);
+            pauseBeforeWallMs = 0;
             return wallNs / MS;
         }
 
