@@ -166,7 +166,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 loop.submit(() -> health.unreadableToClient(peer.region().getId(), rangeVersion, e));
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
-        incoming = new IncomingSnapshots(settings.members(), data, background, transport, loop, settings.failPoints());
+        incoming = new IncomingSnapshots(
+                settings.members(), data, clock, background, transport, loop, settings.failPoints());
         regions = new ReplicaRegistry(resources, random, cluster, byKey, outgoing, incoming, health, this::touch);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);

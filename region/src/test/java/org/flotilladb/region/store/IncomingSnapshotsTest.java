@@ -16,6 +16,7 @@ import org.flotilladb.proto.SnapshotChunkResponse;
 import org.flotilladb.proto.SnapshotOffer;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
+import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
@@ -24,6 +25,8 @@ import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.SnapshotChecksum;
 import org.flotilladb.region.store.lifecycle.IncomingSnapshots;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The limits on the number and the bandwidth of incoming snapshots. */
 class IncomingSnapshotsTest {
@@ -36,6 +39,12 @@ class IncomingSnapshotsTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Asked> asked = new ArrayDeque<>();
     private final List<String> ends = new ArrayList<>();
+    private long nowNs;
+    /** The time of a response: a part for the distance, and one for each requested byte. */
+    private long latencyNs;
+
+    private long nsPerByte;
+    private int lastMaxBytes;
 
     private final Scheduler scheduler = new Scheduler() {
         @Override
@@ -65,6 +74,17 @@ class IncomingSnapshotsTest {
     private final IncomingSnapshots snapshots = new IncomingSnapshots(
             new MemberSettings(1, MAX_INCOMING, CHUNK_BYTES, BYTES_PER_TICK, 100, 100, 1, 64, false),
             new MemoryKvStore(),
+            new Clock() {
+                @Override
+                public long nanoTime() {
+                    return nowNs;
+                }
+
+                @Override
+                public long wallMs() {
+                    return 0;
+                }
+            },
             scheduler,
             transport,
             new EventLoop(scheduler, true, () -> {}, failure -> ends.add("failure: " + failure)),
@@ -105,6 +125,8 @@ class IncomingSnapshotsTest {
         long bytes = 0;
         while (!asked.isEmpty()) {
             Asked request = asked.poll();
+            lastMaxBytes = request.chunk.getMaxBytes();
+            nowNs += latencyNs + nsPerByte * lastMaxBytes;
             boolean done = rowsLeft == 0;
             ByteString key = ByteString.copyFromUtf8(String.format("%09d", 1_000_000 - rowsLeft));
             SnapshotChunkResponse.Builder chunk =
@@ -125,6 +147,28 @@ class IncomingSnapshotsTest {
             }
         }
         return bytes;
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 200_000_000})
+    void chunksShrinkOnlyWhileTheyDelayOtherMessages(long distanceNs) {
+        latencyNs = distanceNs;
+        begin(1);
+        transferFor(50);
+        assertEquals(CHUNK_BYTES, lastMaxBytes);
+        nsPerByte = 500_000;
+        transferFor(10);
+        assertTrue(lastMaxBytes * nsPerByte <= 40_000_000, lastMaxBytes + " bytes");
+        nsPerByte = 0;
+        transferFor(50);
+        assertEquals(CHUNK_BYTES, lastMaxBytes);
+    }
+
+    private void transferFor(int ticks) {
+        for (int tick = 0; tick < ticks; tick++) {
+            answerAll(1_000_000);
+            snapshots.tick();
+        }
     }
 
     @Test

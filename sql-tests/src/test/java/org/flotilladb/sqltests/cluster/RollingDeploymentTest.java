@@ -84,6 +84,8 @@ class RollingDeploymentTest {
             List<String> options = JavaProcess.usualOptionsAnd(
                     "-Djdk.net.hosts.file=" + hosts(),
                     "-Dsun.net.inetaddr.ttl=1",
+                    // Only the optimizing compiler uses the processor's instructions for TLS.
+                    "-XX:TieredStopAtLevel=" + (MEGABYTES > 0 ? 4 : 1),
                     "-Dflotilla.http=" + host() + ":" + httpPort);
             process = JavaProcess.start(
                     folder, options, BankInstance.class.getName(), List.of(url, "" + number), this::printed);

@@ -5,7 +5,7 @@ package org.flotilladb.region.store.common;
  *
  * @param maxOutgoing snapshots that are kept open for other Stores at the same time
  * @param maxIncoming snapshots that are received at the same time
- * @param chunkBytes approximate size of the rows in one response
+ * @param chunkBytes approximate size of the rows in one response, at most
  * @param bytesPerTick approximate size of the rows that are received in one tick
  * @param idleTicks after which a snapshot without requests is closed
  * @param logMaxEntriesBehind entries kept for a slow peer, up to the size of its Region; a peer that lacks more

@@ -16,6 +16,7 @@ import org.flotilladb.proto.SnapshotChunkRequest;
 import org.flotilladb.proto.SnapshotChunkResponse;
 import org.flotilladb.proto.SnapshotOffer;
 import org.flotilladb.raft.Message;
+import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.Scheduler;
@@ -47,12 +48,17 @@ public final class IncomingSnapshots {
 
     private final MemberSettings settings;
     private final KvStore data;
+    private final Clock clock;
     private final Scheduler scheduler;
     private final MessageTransport transport;
     private final EventLoop loop;
     private final FailPoints failPoints;
     private final TreeMap<Long, Incoming> byRegion = new TreeMap<>();
     private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
+    /** By the address of the sender. Forgotten when no transfer has run for a while. */
+    private final TreeMap<String, SnapshotChunkSize> chunkSizes = new TreeMap<>();
+
+    private int idleTicks;
     private long budgetBytes;
     private long names;
 
@@ -75,12 +81,14 @@ public final class IncomingSnapshots {
     public IncomingSnapshots(
             MemberSettings settings,
             KvStore data,
+            Clock clock,
             Scheduler scheduler,
             MessageTransport transport,
             EventLoop loop,
             FailPoints failPoints) {
         this.settings = settings;
         this.data = data;
+        this.clock = clock;
         this.scheduler = scheduler;
         this.transport = transport;
         this.loop = loop;
@@ -147,6 +155,10 @@ public final class IncomingSnapshots {
 
     /** Refills the bandwidth budget and continues transfers that waited for it. */
     public void tick() {
+        idleTicks = byRegion.isEmpty() ? idleTicks + 1 : 0;
+        if (idleTicks == settings.idleTicks()) {
+            chunkSizes.clear();
+        }
         budgetBytes = Math.min(settings.bytesPerTick(), budgetBytes + settings.bytesPerTick());
         while (budgetBytes > 0 && !waiting.isEmpty()) {
             waiting.poll().next();
@@ -162,17 +174,21 @@ public final class IncomingSnapshots {
         private final Listener listener;
         private final String name;
         private final KvStore.Collection rows;
+        private final SnapshotChunkSize chunkSize;
         private int family;
         private ByteString from = ByteString.EMPTY;
         private int failures;
         private volatile boolean dropped;
         private volatile SnapshotChunkRequest asked;
+        private volatile long askedNs;
 
         Incoming(Offer offer, Listener listener) {
             this.offer = offer;
             this.listener = listener;
             this.name = "snapshot-" + offer.regionId() + "-" + ++names;
             this.rows = data.collect(name);
+            this.chunkSize = chunkSizes.computeIfAbsent(
+                    offer.address(), address -> new SnapshotChunkSize(settings.chunkBytes()));
         }
 
         /** Stops the transfer. Called in the loop; the step that is running deletes the rows. */
@@ -215,7 +231,9 @@ public final class IncomingSnapshots {
                     .setSnapshotId(offer.snapshot().getId())
                     .setFamily(Family.forNumber(RegionData.ROWS.get(family).ordinal()))
                     .setFrom(from)
+                    .setMaxBytes(chunkSize.bytes())
                     .build();
+            askedNs = clock.nanoTime();
             request(asked, this);
         }
 
@@ -248,6 +266,8 @@ public final class IncomingSnapshots {
                     && !failPoints.hit("snapshot-checksum-unchecked")) {
                 loop.submit(() -> retry("the checksum of a chunk does not match: rows were damaged in transit"));
             } else {
+                long roundTripNs = clock.nanoTime() - askedNs;
+                loop.submit(() -> chunkSize.received(roundTripNs, !chunk.getDone()));
                 scheduler.execute(() -> take(chunk));
             }
         }

@@ -247,10 +247,13 @@ public final class OutgoingSnapshots {
         byte[] lower = RegionData.lower(from.region);
         byte[] start = request.getFrom().isEmpty() ? lower : request.getFrom().toByteArray();
         SnapshotChunkResponse.Builder chunk = SnapshotChunkResponse.newBuilder().setDone(true);
+        int maxBytes = request.getMaxBytes() > 0
+                ? Math.min(request.getMaxBytes(), settings.chunkBytes())
+                : settings.chunkBytes();
         int bytes = 0;
         try (KvCursor cursor = from.view.cursor(family, lower, RegionData.upper(from.region))) {
             for (boolean more = cursor.seek(start); more; more = cursor.next()) {
-                if (bytes >= settings.chunkBytes()) {
+                if (bytes >= maxBytes) {
                     chunk.setDone(false).setNext(UnsafeByteOperations.unsafeWrap(cursor.key()));
                     break;
                 }
