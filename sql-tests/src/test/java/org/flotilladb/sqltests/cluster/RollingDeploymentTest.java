@@ -52,6 +52,14 @@ class RollingDeploymentTest {
     /** The first transfers of a process load its classes. */
     private static final int COLD_TRANSFERS = 3;
 
+    /**
+     * Only the optimizing compiler uses the processor's instructions for TLS. If it compiled everything, ten of them would take
+     * the processors that the instances share here.
+     */
+    private static final String COMPILER_DIRECTIVES = """
+            [{match: ["com/sun/crypto/provider/*.*", "sun/security/provider/*.*"], c2: {Exclude: false}}, {match: "*.*", c2: {Exclude: true}}]
+            """;
+
     @TempDir
     private Path folder;
 
@@ -84,8 +92,10 @@ class RollingDeploymentTest {
             List<String> options = JavaProcess.usualOptionsAnd(
                     "-Djdk.net.hosts.file=" + hosts(),
                     "-Dsun.net.inetaddr.ttl=1",
-                    // Only the optimizing compiler uses the processor's instructions for TLS.
-                    "-XX:TieredStopAtLevel=" + (MEGABYTES > 0 ? 4 : 1),
+                    "-XX:TieredStopAtLevel=4",
+                    "-XX:+UnlockDiagnosticVMOptions",
+                    "-XX:CompilerDirectivesFile=compiler.json",
+                    "-XX:-DisplayVMOutput",
                     "-Dflotilla.http=" + host() + ":" + httpPort);
             process = JavaProcess.start(
                     folder, options, BankInstance.class.getName(), List.of(url, "" + number), this::printed);
@@ -145,6 +155,7 @@ class RollingDeploymentTest {
     void foundBank() throws Exception {
         new ClusterCertificates(folder.resolve("certs"), Clock.systemUTC())
                 .issue(List.of(CertificateRequest.forNode(NAME)), 90, false);
+        Files.writeString(folder.resolve("compiler.json"), COMPILER_DIRECTIVES);
         Instance first = launch(3).get(0);
         first.ask("CREATE TABLE accounts (id INT PRIMARY KEY, balance BIGINT)");
         first.ask("CREATE TABLE transfers (id BIGINT PRIMARY KEY)");
