@@ -88,6 +88,11 @@ final class LeaderTransferState {
     }
 
     private void sendTimeoutNow(long to) {
+        ReplicationProgress peer = node.tracker.peer(to);
+        if (peer.canBumpCommit(node.log.committed())) {
+            // Otherwise it might campaign with a former membership, and wait for the votes of removed peers.
+            node.leaderState.sendAppend(peer, true);
+        }
         timeoutNowSent = true;
         node.send(Message.to(to, MessageType.TIMEOUT_NOW));
     }

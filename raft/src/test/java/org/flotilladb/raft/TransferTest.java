@@ -5,6 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
+import java.util.stream.LongStream;
+import org.flotilladb.raft.ConfChange.Kind;
+import org.flotilladb.raft.ConfChange.Single;
+import org.flotilladb.raft.ConfChange.Transition;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +28,24 @@ class TransferTest {
         group.settle();
         assertEquals(3, group.leader());
         assertEquals(3, group.node(1).leader());
+    }
+
+    /** With the former membership the target would wait for their votes. */
+    @Test
+    void targetLeadsImmediatelyAfterVotersWereRemoved() throws Exception {
+        RaftTestGroup group = RaftTestGroup.joinable(
+                ConfState.ofVoters(1L, 2L, 3L, 4L, 5L), 5, builder -> builder.eagerCommit(false));
+        group.elect(1);
+        List<Single> removals = LongStream.of(3, 4, 5)
+                .mapToObj(id -> new Single(Kind.REMOVE, id))
+                .toList();
+        group.node(1).proposeConfChange(ConfChange.of(Transition.JOINT_IMPLICIT, removals));
+        group.settle();
+        assertEquals(ConfState.ofVoters(1L, 2L), group.members(1));
+        group.filter(message -> message.to() <= 2);
+        group.node(1).transferLeader(2, group.nowNs);
+        group.settle();
+        assertEquals(2, group.leader());
     }
 
     @Test
