@@ -274,6 +274,8 @@ public final class PlacementClient {
         private final TreeSet<String> otherClusterNodes = new TreeSet<>();
 
         private String target = "";
+        /** Whether the last attempt began without a pause. */
+        private boolean hasHurried;
         /** The last "not ready" error of the leader, or null. */
         private String notReadyReason;
 
@@ -376,7 +378,10 @@ public final class PlacementClient {
         }
 
         private void retry() {
-            long pauseNs = backoff.attempts() == 0 && leader != null ? 0 : backoff.nextNs();
+            String named = leader;
+            // Two nodes may name each other, so every second attempt has a pause.
+            hasHurried = !hasHurried && named != null && (backoff.attempts() == 0 || !named.equals(target));
+            long pauseNs = hasHurried ? 0 : backoff.nextNs();
             if (environment.clock().nanoTime() + pauseNs > deadlineNs) {
                 result.completeExceptionally(new ClientException(ClientException.Kind.UNAVAILABLE, timeoutMessage()));
                 return;
