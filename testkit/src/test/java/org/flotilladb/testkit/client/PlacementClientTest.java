@@ -7,6 +7,7 @@ import java.util.List;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LocateResponse;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.TimestampResponse;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -37,6 +38,28 @@ class PlacementClientTest {
         transport.answer(0, PlacementResponse.newBuilder().setLocate(LocateResponse.getDefaultInstance()));
         client.timestamp();
         assertEquals(List.of("follower", "leader", "leader"), transport.addresses);
+    }
+
+    @Test
+    void namedLeaderIsAskedAtOnceUnlessTwoNodesNameEachOther() {
+        SimTime time = new SimTime(new SeededRandom(1), new EventHash());
+        SimNode node = new SimNode(time, "client", 0, 1, 0);
+        RecordingTransport transport = new RecordingTransport();
+        PlacementClient client = new PlacementClient(
+                new ClientSettings(List.of("a"), 1000, 100, 100),
+                new ClientEnvironment(node, node, new SeededRandom(2), transport, null));
+        client.timestamp();
+        transport.answer(0, naming("b"));
+        transport.answer(1, naming("a"));
+        assertEquals(List.of("a", "b"), transport.addresses);
+        time.step();
+        transport.answer(2, naming("c"));
+        assertEquals(List.of("a", "b", "a", "c"), transport.addresses);
+    }
+
+    private static PlacementResponse.Builder naming(String leader) {
+        return PlacementResponse.newBuilder()
+                .setError(PlacementError.newBuilder().setNotLeader(true).setLeaderAddress(leader));
     }
 
     /** Records requests, and responds only when the test does. */
