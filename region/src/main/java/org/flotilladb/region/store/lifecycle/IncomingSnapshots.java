@@ -338,7 +338,11 @@ public final class IncomingSnapshots {
             } else {
                 from = chunk.getNext();
             }
-            next();
+            if (chunkSize.isCongested()) {
+                waiting.add(this);
+            } else {
+                next();
+            }
         }
     }
 
