@@ -50,6 +50,7 @@ import org.slf4j.LoggerFactory;
 public final class PlacementConnection implements RegionHeartbeatSender.Audience {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementConnection.class);
     private static final long REQUEST_TIMEOUT_MS = 2000;
+    private static final int MAX_REDIRECTS = 2;
     /** Prevents an overflow of the counter. One heartbeat per second reaches this value after 30 years. */
     private static final int MAX_HEARTBEATS_COUNTED = 1_000_000_000;
 
@@ -513,6 +514,11 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
 
     /** Sends a request to the Placement Driver's leader. The callback runs in the loop, or never. */
     public void askLeader(PlacementRequest request, Consumer<PlacementResponse> answer) {
+        askLeader(request, answer, MAX_REDIRECTS);
+    }
+
+    /** Callers repeat their requests up to a second later. A new leader is needed sooner. */
+    private void askLeader(PlacementRequest request, Consumer<PlacementResponse> answer, int redirectsLeft) {
         String leader = host.leader();
         if (leader == null || leader.equals(unconfirmedLeader)) {
             leader = contacts.whom();
@@ -523,7 +529,18 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         if (leader.isEmpty()) {
             host.handle(request, answer);
         } else {
-            send(leader, request, answer, () -> {});
+            send(
+                    leader,
+                    request,
+                    response -> {
+                        if (redirectsLeft > 0
+                                && !response.getError().getLeaderAddress().isEmpty()) {
+                            askLeader(request, answer, redirectsLeft - 1);
+                        } else {
+                            answer.accept(response);
+                        }
+                    },
+                    () -> {});
         }
     }
 

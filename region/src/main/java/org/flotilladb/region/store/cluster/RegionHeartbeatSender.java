@@ -57,6 +57,8 @@ public final class RegionHeartbeatSender {
         private List<Long> sent;
 
         private long table;
+        /** A new member may lead within a second, and clients then need its routes. So it does not wait for the next greeting. */
+        private boolean isNew = true;
     }
 
     private final Audience audience;
@@ -119,7 +121,10 @@ public final class RegionHeartbeatSender {
         List<String> addresses = audience.addresses();
         listeners.keySet().retainAll(addresses);
         for (String address : addresses) {
-            send(address, listener(address), greet);
+            Listener to = listener(address);
+            boolean greets = greet || to.isNew;
+            to.isNew = false;
+            send(address, to, greets);
         }
     }
 
