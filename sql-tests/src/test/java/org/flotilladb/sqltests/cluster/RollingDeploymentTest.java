@@ -47,8 +47,11 @@ class RollingDeploymentTest {
     private static final String NAME = "bank.test";
     private static final int ROUNDS = Integer.getInteger("flotilla.rounds", 5);
     private static final int MEGABYTES = Integer.getInteger("flotilla.megabytes", 0);
+    private static final long MAX_WAIT_MS = Long.getLong("flotilla.maxWaitMs", Long.MAX_VALUE);
     private static final long TIMEOUT_MS = 600_000;
 
+    /** A poll takes a tenth of a second, and the Placement Driver plans once a second. */
+    private static final int IDLE_POLLS = 15;
     /** The first transfers of a process load its classes. */
     private static final int COLD_TRANSFERS = 3;
 
@@ -210,6 +213,18 @@ class RollingDeploymentTest {
         putToWork(launch(count));
     }
 
+    /** While ten processes on one machine copy their Regions, a write can wait a second for the processors without any end. */
+    private void awaitBalance() throws Exception {
+        long deadlineNs = System.nanoTime() + TIMEOUT_MS * 1_000_000;
+        for (int idlePolls = 0; idlePolls < IDLE_POLLS; ) {
+            boolean isIdle = running.get(0)
+                    .ask("SELECT COUNT(*) FROM FLOTILLA.OPERATORS WHERE RUNNING")
+                    .equals("0");
+            idlePolls = isIdle ? idlePolls + 1 : 0;
+            assertTrue(System.nanoTime() - deadlineNs < 0, "the Regions still move");
+        }
+    }
+
     /** Sends SIGTERM to the oldest instances at the same time. */
     private List<Instance> end(int count, boolean isMeasured) throws IOException {
         List<Instance> ending = List.copyOf(running.subList(0, count));
@@ -243,7 +258,7 @@ class RollingDeploymentTest {
         assertEquals("0", any.ask("SELECT SUM(ABS(balance)) - 2 * (SELECT COUNT(*) FROM transfers) FROM accounts"));
         assertEquals("" + 256 * ((MEGABYTES + 3) / 4), any.ask("SELECT COUNT(*) FROM documents"));
         assertEquals(List.of(), failures);
-        assertTrue(longestMs.get() <= Long.getLong("flotilla.maxWaitMs", Long.MAX_VALUE), longestMs + " ms");
+        assertTrue(longestMs.get() <= MAX_WAIT_MS, longestMs + " ms");
         System.out.println(acknowledged.size() + " acknowledged transfers are stored");
     }
 
@@ -260,6 +275,9 @@ class RollingDeploymentTest {
     @Test
     void clusterIsScaledAndSurvivesAKillDuringAReplacement() throws Exception {
         add(7);
+        if (MAX_WAIT_MS < Long.MAX_VALUE) {
+            awaitBalance();
+        }
         end(8, true);
         verify();
         end(1, true);
