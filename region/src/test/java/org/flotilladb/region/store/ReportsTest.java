@@ -185,6 +185,16 @@ class ReportsTest {
     }
 
     @Test
+    void newMemberDoesNotWaitForTheNextGreeting() {
+        led.add(1L);
+        addresses.add("c");
+        reports.send(false);
+        answer(next("c"), 3);
+        assertEquals(List.of(1L), next("c").ids());
+        assertEquals(List.of(), asked);
+    }
+
+    @Test
     void idleRegionIsReportedOnceAMinute() {
         ReportedState said = new ReportedState(0, new Size(10_000, 10), 0, false);
         assertTrue(reports.isWorth(null, said, false));
