@@ -89,9 +89,8 @@ public final class LeaseClock {
             now = clock.nanoTime();
             // The monotonic clock is read first, so that a suspension between the two reads is detected.
             ahead = aheadNs(now);
-            // If the thread was paused between the reads, the difference is too large by at most this value. It would
-            // look
-            // like a suspension.
+            // If the thread was paused between the reads, the difference is too large by at most this value.
+            // It would look like a suspension.
             inDoubtNs = clock.nanoTime() - now;
         } while (inDoubtNs > MS && ++readings < MAX_READINGS);
         long backNs = leastAheadNs - ahead;
