@@ -164,18 +164,6 @@ class IncomingSnapshotsTest {
         assertEquals(CHUNK_BYTES, lastMaxBytes);
     }
 
-    @Test
-    void congestedTransferRequestsOneChunkInATick() {
-        begin(1);
-        transferFor(1);
-        latencyNs = 100_000_000;
-        transferFor(20);
-        for (int tick = 0; tick < 10; tick++) {
-            assertEquals(CHUNK_BYTES, answerAll(1_000_000));
-            snapshots.tick();
-        }
-    }
-
     private void transferFor(int ticks) {
         for (int tick = 0; tick < ticks; tick++) {
             answerAll(1_000_000);

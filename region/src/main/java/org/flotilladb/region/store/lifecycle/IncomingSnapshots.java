@@ -338,11 +338,7 @@ public final class IncomingSnapshots {
             } else {
                 from = chunk.getNext();
             }
-            if (chunkSize.isCongested()) {
-                waiting.add(this);
-            } else {
-                next();
-            }
+            next();
         }
     }
 

@@ -12,7 +12,6 @@ final class SnapshotChunkSize {
     private final int minBytes;
     private final int maxBytes;
     private int bytes;
-    private boolean isCongested;
     private long fastestNs = Long.MAX_VALUE;
 
     SnapshotChunkSize(int maxBytes) {
@@ -25,16 +24,10 @@ final class SnapshotChunkSize {
         return bytes;
     }
 
-    /** Whether even the smallest chunk was late. The next one then waits for a tick. */
-    boolean isCongested() {
-        return isCongested;
-    }
-
     /** @param isFull false for the last chunk of a family, which may have been fast because it was small */
     void received(long roundTripNs, boolean isFull) {
         fastestNs = Math.min(fastestNs, roundTripNs);
         long delayNs = roundTripNs - fastestNs;
-        isCongested = delayNs > MAX_DELAY_NS && bytes == minBytes;
         if (delayNs > MAX_DELAY_NS) {
             bytes = Math.max(minBytes, bytes / 2);
         } else if (isFull && delayNs < MAX_DELAY_NS / 2) {
