@@ -14,10 +14,10 @@ import org.flotilladb.raft.HardState;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
 import org.flotilladb.raft.PeerStatus;
-import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
+import org.flotilladb.region.runtime.ManualClock;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
@@ -100,7 +100,7 @@ class RaftGroupTest {
                 new LogMemory(LogMemory.DEFAULT_MAX_BYTES),
                 new EmptyStateMachine(),
                 index -> null,
-                new LeaseClock(new TestClock(), GroupSettings.DEFAULT, FailPoints.OFF));
+                new LeaseClock(new ManualClock(), GroupSettings.DEFAULT, FailPoints.OFF));
     }
 
     /** The first entry is the empty entry of the leader. The limits are 10 entries and 10,000 bytes. */
@@ -169,7 +169,7 @@ class RaftGroupTest {
             batch.setHardState(GROUP, new HardState(3, 2, 0, promisedMs * 1_000_000L));
             logs.write(batch, true);
         }
-        TestClock clock = new TestClock();
+        ManualClock clock = new ManualClock();
         LeaseClock leases = new LeaseClock(clock, GroupSettings.DEFAULT, FailPoints.OFF);
         RaftGroup group = new RaftGroup(
                 GROUP,
@@ -182,7 +182,7 @@ class RaftGroupTest {
                 new EmptyStateMachine(),
                 index -> null,
                 leases);
-        clock.nowNs += passedMs * 1_000_000L;
+        clock.advance(passedMs * 1_000_000L);
         assertEquals(granted, votes(group, logs, leases.nowNs()));
     }
 
@@ -196,7 +196,7 @@ class RaftGroupTest {
         batch.append(GROUP, List.of(new Entry(EntryType.NORMAL, 1, 1, nothing), new Entry(type, 1, 2, nothing)));
         batch.setHardState(GROUP, new HardState(1, 1, 1));
         logs.write(batch, true);
-        TestClock clock = new TestClock();
+        ManualClock clock = new ManualClock();
         RaftGroup group = new RaftGroup(
                 GROUP,
                 1,
@@ -210,7 +210,7 @@ class RaftGroupTest {
                 new LeaseClock(clock, GroupSettings.DEFAULT, FailPoints.OFF));
         assertEquals(campaigns, group.node().term() > 1, "whether it campaigns immediately");
         if (!campaigns) {
-            assertFalse(votes(group, logs, clock.nowNs), "a peer with a possible promise must not vote");
+            assertFalse(votes(group, logs, clock.nanoTime()), "a peer with a possible promise must not vote");
         }
     }
 
@@ -227,20 +227,6 @@ class RaftGroupTest {
 
         @Override
         public void readProven(long index, byte[] context) {}
-    }
-
-    private static final class TestClock implements Clock {
-        long nowNs = 77;
-
-        @Override
-        public long nanoTime() {
-            return nowNs;
-        }
-
-        @Override
-        public long wallMs() {
-            return 1_700_000_000_000L + nowNs / 1_000_000L;
-        }
     }
 
     /** Opens a group with the log entries 1 to 20, truncated up to {@code truncated}. */

@@ -16,8 +16,8 @@ import org.flotilladb.proto.SnapshotChunkResponse;
 import org.flotilladb.proto.SnapshotOffer;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
-import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.ManualClock;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.EventLoop;
@@ -39,7 +39,7 @@ class IncomingSnapshotsTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Asked> asked = new ArrayDeque<>();
     private final List<String> ends = new ArrayList<>();
-    private long nowNs;
+    private final ManualClock clock = new ManualClock();
     /** The time of a response: a part for the distance, and one for each requested byte. */
     private long latencyNs;
 
@@ -74,17 +74,7 @@ class IncomingSnapshotsTest {
     private final IncomingSnapshots snapshots = new IncomingSnapshots(
             new MemberSettings(1, MAX_INCOMING, CHUNK_BYTES, BYTES_PER_TICK, 100, 100, 1, 64, false),
             new MemoryKvStore(),
-            new Clock() {
-                @Override
-                public long nanoTime() {
-                    return nowNs;
-                }
-
-                @Override
-                public long wallMs() {
-                    return 0;
-                }
-            },
+            clock,
             scheduler,
             transport,
             new EventLoop(scheduler, true, () -> {}, failure -> ends.add("failure: " + failure)),
@@ -126,7 +116,7 @@ class IncomingSnapshotsTest {
         while (!asked.isEmpty()) {
             Asked request = asked.poll();
             lastMaxBytes = request.chunk.getMaxBytes();
-            nowNs += latencyNs + nsPerByte * lastMaxBytes;
+            clock.advance(latencyNs + nsPerByte * lastMaxBytes);
             boolean done = rowsLeft == 0;
             ByteString key = ByteString.copyFromUtf8(String.format("%09d", 1_000_000 - rowsLeft));
             SnapshotChunkResponse.Builder chunk =

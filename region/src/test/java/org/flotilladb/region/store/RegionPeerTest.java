@@ -57,6 +57,7 @@ import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
+import org.flotilladb.region.runtime.ManualClock;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
@@ -106,7 +107,7 @@ class RegionPeerTest {
             .addPeers(Peer.newBuilder().setId(3).setStoreId(103))
             .build();
 
-    private final TestClock clock = new TestClock();
+    private final ManualClock clock = new ManualClock();
     private final LeaseClock leases = new LeaseClock(clock, SETTINGS, FailPoints.OFF);
     private final HookedStore data = new HookedStore();
     private final BlockStore blocks =
@@ -163,20 +164,6 @@ class RegionPeerTest {
         }
         try (NewestRows rows = newest.open(KEY, false, null)) {
             assertSame(Read.NOT_SERVED, rows.get(KEY));
-        }
-    }
-
-    private static final class TestClock implements Clock {
-        volatile long nowNs = 77;
-
-        @Override
-        public long nanoTime() {
-            return nowNs;
-        }
-
-        @Override
-        public long wallMs() {
-            return 1_700_000_000_000L + nowNs / MS;
         }
     }
 
@@ -506,7 +493,7 @@ class RegionPeerTest {
     }
 
     private void tick() {
-        clock.nowNs += SETTINGS.tickNs();
+        clock.advance(SETTINGS.tickNs());
         peer.group().tick(leases.nowNs());
         settle();
         peer.leadershipChanged();
@@ -605,7 +592,7 @@ class RegionPeerTest {
         return Stream.of(
                 Named.of("a split", RegionPeerTest::split),
                 Named.of("a leader of a newer term", RegionPeerTest::loseLeadership),
-                Named.of("the end of the lease", test -> test.clock.nowNs += SETTINGS.promiseNs()),
+                Named.of("the end of the lease", test -> test.clock.advance(SETTINGS.promiseNs())),
                 Named.of("the end of the Store", test -> test.peer.close("the test is over")));
     }
 
@@ -735,7 +722,7 @@ class RegionPeerTest {
         }
 
         private void pass() {
-            for (long untilNs = clock.nowNs + QUIET_NS; clock.nowNs < untilNs; ) {
+            for (long untilNs = clock.nanoTime() + QUIET_NS; clock.nanoTime() < untilNs; ) {
                 tick();
             }
         }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.BitSet;
 import java.util.stream.IntStream;
 import org.flotilladb.proto.Region;
-import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore.Family;
+import org.flotilladb.region.runtime.ManualClock;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
@@ -27,7 +27,7 @@ class CommandReaderTest {
         data.write(batch);
         BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(0)), Runnable::run, FailPoints.OFF);
         CommandReader reader =
-                new CommandReader(blocks, new StoppedClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
+                new CommandReader(blocks, new ManualClock(), FailPoints.OFF, Region.getDefaultInstance(), 0);
 
         BitSet areNew = reader.findNewKeys(IntStream.range(0, 60)
                 .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))
@@ -36,17 +36,5 @@ class CommandReaderTest {
         assertEquals(
                 IntStream.range(0, 60).filter(i -> i / 20 != 1).boxed().toList(),
                 areNew.stream().boxed().toList());
-    }
-
-    private static final class StoppedClock implements Clock {
-        @Override
-        public long nanoTime() {
-            return 0;
-        }
-
-        @Override
-        public long wallMs() {
-            return 0;
-        }
     }
 }

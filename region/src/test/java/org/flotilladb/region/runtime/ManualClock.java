@@ -1,0 +1,20 @@
+package org.flotilladb.region.runtime;
+
+/** A clock that only the test advances. Wall time follows the monotonic time. */
+public final class ManualClock implements Clock {
+    private volatile long nowNs = 77;
+
+    @Override
+    public long nanoTime() {
+        return nowNs;
+    }
+
+    @Override
+    public long wallMs() {
+        return 1_700_000_000_000L + nowNs / 1_000_000L;
+    }
+
+    public synchronized void advance(long passedNs) {
+        nowNs += passedNs;
+    }
+}
