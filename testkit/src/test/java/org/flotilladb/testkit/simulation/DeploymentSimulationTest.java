@@ -200,6 +200,26 @@ class DeploymentSimulationTest {
         LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).forEach(seed -> run(seed, () -> deploy(seed)));
     }
 
+    /** In virtual time the instances do not wait for a processor, so only the protocol can delay a write. */
+    @Test
+    void randomEndsOfEightInstancesDelayNoWriteForASecond() {
+        LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS).forEach(seed -> run(seed, () -> endEightOfTen(seed)));
+    }
+
+    private static void endEightOfTen(long seed) {
+        SimDeployment world = SimDeployment.of(seed, true, APPLICATION, APPLICATION, APPLICATION);
+        IntStream.range(0, 7).forEach(i -> world.add(APPLICATION, true));
+        world.awaitComplete();
+        world.run(world.random.nextInt(10_000));
+
+        world.longestWriteMs = 0;
+        world.end(world.running().subList(0, 8));
+        world.verify();
+
+        assertTrue(world.longestWriteMs < 1000, world.longestWriteMs + " ms");
+        assertEquals(0, world.faults.count("write failed"));
+    }
+
     private static void run(long seed, Runnable simulation) {
         try {
             simulation.run();

@@ -58,6 +58,7 @@ final class SimDeployment {
     private boolean namesAreWrong;
     private long clusterId;
     private int writes;
+    long longestWriteMs;
     private String lastFailure = "none";
     private TransactionClient client;
 
@@ -186,7 +187,9 @@ final class SimDeployment {
                 List.of(key(random.nextInt(REGIONS), 2 * writes), key(random.nextInt(REGIONS), 2 * writes + 1));
         Transaction transaction = client.begin(false);
         keys.forEach(key -> transaction.put(key, key));
+        long beganNs = process.nanoTime();
         var unused = transaction.commit().whenComplete((nothing, failure) -> {
+            longestWriteMs = Math.max(longestWriteMs, (process.nanoTime() - beganNs) / MS);
             if (failure == null) {
                 acknowledged.addAll(keys);
             } else {
