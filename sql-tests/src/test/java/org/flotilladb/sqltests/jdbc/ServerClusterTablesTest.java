@@ -111,6 +111,35 @@ class ServerClusterTablesTest {
         assertEquals("300", value("SELECT COUNT(*) FROM accounts"));
     }
 
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void leaderOfAnIndexAddsRowsOfRegionsThatOthersLead() throws SQLException {
+        execute("CALL FLOTILLA_SET_PLACEMENT('balance', 'false')");
+        execute("CREATE TABLE boats (id INT PRIMARY KEY, harbor INT, crew INT)");
+        execute("CREATE INDEX ON boats (harbor)");
+        execute("INSERT INTO boats SELECT X, MOD(X, 100), X FROM SYSTEM_RANGE(1, 399)");
+        execute("CALL FLOTILLA_SPLIT('BOATS', 1, 200, 400)");
+        String ofRows =
+                "FROM FLOTILLA.REGIONS WHERE KEY_RANGE LIKE 'PUBLIC.BOATS row % .. row %' AND LEADER IS NOT NULL";
+        awaitValue("SELECT COUNT(*) " + ofRows, "2");
+        String other = value(
+                "SELECT MIN(STORE_ID) FROM FLOTILLA.STORES WHERE STORE_ID NOT IN (SELECT LEADER_STORE"
+                        + " FROM FLOTILLA.REGIONS WHERE KEY_RANGE LIKE '%BOATS%' AND KEY_RANGE NOT LIKE '%BOATS row % .. row %')");
+        for (String region : value("SELECT LISTAGG(REGION_ID) " + ofRows).split(",")) {
+            transferLeader(region, other);
+            awaitValue("SELECT LEADER_STORE FROM FLOTILLA.REGIONS WHERE REGION_ID = " + region, other);
+        }
+
+        String served = "SELECT SUM(CAST(STATUS_VALUE AS INT)) FROM FLOTILLA_STATUS()"
+                + " WHERE NAME = 'reads_newest_several_regions'";
+        String before = value(served);
+        // The first queries request the leases, and read at a timestamp.
+        for (int i = 0; value(served).equals(before); i++) {
+            assertTrue(i < 2000, "each query takes a timestamp");
+            assertEquals("628", value("SELECT SUM(crew) FROM boats WHERE harbor = 7"));
+        }
+    }
+
     /** Repeats the transfer, because a peer may not have caught up directly after a split. */
     private String transferLeader(String region, String store) throws SQLException {
         while (true) {

@@ -102,6 +102,13 @@ public final class NewestReader {
         }
     }
 
+    void requestLease(byte[] key) {
+        ReadState state = reader.states.view().at(key);
+        if (state != null) {
+            requestLease(state.peer());
+        }
+    }
+
     private void requestLease(RegionPeer peer) {
         if (peer.reads.arrived()) {
             wantsLease.accept(peer);
@@ -139,12 +146,6 @@ public final class NewestReader {
 
     boolean hasPeer(byte[] key) {
         return peers.find(key) != null;
-    }
-
-    /** Whether a statement that has read a key can read another one without a further replica lease. */
-    boolean needsNoOtherLease(byte[] read, byte[] next) {
-        ReadState state = reader.states.view().at(next);
-        return state != null && (state.leads() || state.keys().contains(read));
     }
 
     /** False if the replica of a key does not have all other keys. */

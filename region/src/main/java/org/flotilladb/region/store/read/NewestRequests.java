@@ -15,6 +15,7 @@ import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.store.command.ScanPages;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves reads of the newest versions for other processes, outside the Store's loop. Each request reads from one
@@ -102,13 +103,16 @@ public final class NewestRequests {
             return false;
         }
         response.setScan(ScanPages.response(page))
-                .addAllRows(ScanPages.referenced(
-                        page,
-                        references,
-                        key -> reader.needsNoOtherLease(start, key)
-                                ? rows.get(key).value()
-                                : null));
+                .addAllRows(ScanPages.referenced(page, references, key -> referencedRow(rows, key)));
         return rows.obstacle() == null;
+    }
+
+    private byte @Nullable [] referencedRow(NewestRows rows, byte[] key) {
+        if (rows.obstacle() == ReadObstacle.NO_LEASE) {
+            // Otherwise each query would obtain only one more of the leases that it needs.
+            reader.requestLease(key);
+        }
+        return rows.get(key).value();
     }
 
     /**
