@@ -304,6 +304,19 @@ class ReplicaCheckScenarioTest {
     }
 
     @Test
+    void leaderReportsDamagedRowBesideTheWrittenOne() {
+        form(null);
+        SimServer unlucky = leader();
+        damageRow(unlucky);
+        Transaction transaction = world.clients().get(0).client().begin(false);
+        byte[] neighbor = KEY.clone();
+        neighbor[KEY.length - 1] ^= 1;
+        transaction.put(neighbor, WorkloadKeys.bytes("2"));
+        world.await("it is written", LIMIT_MS, transaction.commit());
+        assertTrue(unlucky.store().hasDamage());
+    }
+
+    @Test
     void secondDamagedReplicaStaysUntilFirstIsReplaced() {
         form(null);
         SimServer first = followers().get(0);

@@ -170,7 +170,8 @@ public final class LocalReader implements LocalReads {
             try {
                 data.prefetch(key, state.keys());
             } catch (StorageException e) {
-                // The loop reads the same row later, and handles the error.
+                // The damaged row may be a neighbor, which the loop does not read.
+                failed.read(state.peer(), state.rangeVersion(), e);
             }
         }
     }
