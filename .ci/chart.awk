@@ -1,4 +1,5 @@
 # Draws the ratios to PostgreSQL in docs/performance.md as SVG. .ci/figures calls it.
+# The scale is logarithmic, so that half the speed has a bar as long as twice the speed.
 BEGIN {
   FS = " *\\| *"
   title["follower"] = "The application is a node, and does not lead"
@@ -10,21 +11,24 @@ BEGIN {
     label[pair[1]] = pair[2]
   }
   left = 190
+  lowest = highest = 1
 }
 /^<!-- / { split($0, mark, " "); part = mark[2] }
 part in title && $2 in label {
   bars++
   group[bars] = part; workload[bars] = $2; clients[bars] = $3; ratio[bars] = $6
   if ($6 + 0 > highest) highest = $6 + 0
+  if ($6 + 0 < lowest) lowest = $6 + 0
 }
 function text(x, y, attributes, words) {
   body = body sprintf("<text x=\"%.0f\" y=\"%d\"%s>%s</text>\n", x, y, attributes, words)
 }
 function bar(x, y, width, clients) {
-  body = body sprintf("<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"11\" fill=\"%s\"/>\n", x, y, width, clients == 1 ? "#1f5f8b" : "#7fb7dc")
+  body = body sprintf("<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"11\" fill=\"%s\"/>\n", x, y, width, clients == 1 ? "#1f5f8b" : "#7fb7dc")
 }
 END {
-  unit = 440 / highest
+  unit = 440 / log(highest / lowest)
+  equal = left - unit * log(lowest)
   text(12, 22, " font-size=\"15\" font-weight=\"bold\"", "Operations per second, as a multiple of PostgreSQL")
   bar(500, 12, 11, 1); text(516, 22, "", "1 client")
   bar(580, 12, 11, 16); text(596, 22, "", "16 clients")
@@ -38,12 +42,13 @@ END {
       y += 8
       text(left - 8, y + 16, " text-anchor=\"end\"", label[workload[i]])
     }
-    bar(left, y, ratio[i] * unit, clients[i])
-    body = body sprintf("<path d=\"M%.1f %dv12\" stroke=\"#c0392b\"/>\n", left + unit, y)
-    text(left + (ratio[i] > 1 ? ratio[i] : 1) * unit + 5, y + 10, " font-size=\"11\"", ratio[i])
+    end = equal + unit * log(ratio[i])
+    bar(end < equal ? end : equal, y, end < equal ? equal - end : end - equal, clients[i])
+    body = body sprintf("<path d=\"M%.1f %dv12\" stroke=\"#c0392b\"/>\n", equal, y)
+    text((end > equal ? end : equal) + 5, y + 10, " font-size=\"11\"", ratio[i])
     y += 12
   }
-  text(left + unit, y + 18, " text-anchor=\"middle\" fill=\"#c0392b\"", "PostgreSQL")
+  text(equal, y + 18, " text-anchor=\"middle\" fill=\"#c0392b\"", "PostgreSQL = 1; logarithmic scale")
   printf "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"680\" height=\"%d\" font-family=\"sans-serif\" font-size=\"12\">\n", y + 30
   printf "<rect width=\"100%%\" height=\"100%%\" fill=\"white\"/>\n%s</svg>\n", body
 }
