@@ -148,6 +148,9 @@ public final class PlacementHost {
             hosted = open(own.getId(), false);
         } else {
             deleteRemovedLog();
+            // Loads the classes of the Placement Driver. Otherwise the loop would read them from the disk, and delay
+            // all commits, when this Store gets a member because other Stores end.
+            stateMachine(0);
         }
     }
 
@@ -173,17 +176,7 @@ public final class PlacementHost {
     private Hosted open(long peerId, boolean byMessage) {
         liveness = new PeerLivenessTracker(clock.nanoTime());
         snapshotsSent.clear();
-        PlacementGroup placement = new PlacementGroup(
-                data,
-                initialMembers,
-                settings.placement(),
-                settings.highestVersion(),
-                clock,
-                leases,
-                random.fork("peer " + peerId),
-                new GroupListener(),
-                loop,
-                settings.failPoints());
+        PlacementGroup placement = stateMachine(peerId);
         RaftGroup raft = new RaftGroup(
                 PlacementGroup.GROUP_ID,
                 peerId,
@@ -197,6 +190,20 @@ public final class PlacementHost {
                 index -> placement.snapshot(),
                 leases);
         return new Hosted(placement, raft, byMessage);
+    }
+
+    private PlacementGroup stateMachine(long peerId) {
+        return new PlacementGroup(
+                data,
+                initialMembers,
+                settings.placement(),
+                settings.highestVersion(),
+                clock,
+                leases,
+                random.fork("peer " + peerId),
+                new GroupListener(),
+                loop,
+                settings.failPoints());
     }
 
     private RaftGroup.Start start(Region members, boolean byMessage) {
