@@ -142,13 +142,16 @@ final class ElectionState {
         node.send(rejection);
     }
 
-    /** Advances the commit index to that of a rejected vote, if this log contains that entry. */
     void learnCommitIndex(Message rejection) {
-        if (rejection.reject()
-                && rejection.index() > node.log.committed()
-                && !node.isLeader()
-                && node.log.matches(rejection.index(), rejection.logTerm())) {
-            node.log.commitTo(rejection.index());
+        if (rejection.reject() && !node.isLeader()) {
+            commitIfStored(rejection);
+        }
+    }
+
+    /** Advances the commit index to that of the sender, if this log contains that entry. */
+    private void commitIfStored(Message m) {
+        if (m.index() > node.log.committed() && node.log.matches(m.index(), m.logTerm())) {
+            node.log.commitTo(m.index());
             if (node.role != Role.FOLLOWER && node.log.hasUnappliedConfChange()) {
                 // The requested votes may belong to a membership that is no longer valid.
                 node.becomeFollower(node.term, 0);
@@ -198,6 +201,7 @@ final class ElectionState {
      */
     void handleTimeoutNow(Message m) {
         if (node.role == Role.FOLLOWER && (!node.config.leases || m.from() == node.leader)) {
+            commitIfStored(m);
             if (node.config.transferOnRemoval && node.log.hasUnappliedConfChange()) {
                 deferredTerm = node.term;
             } else {

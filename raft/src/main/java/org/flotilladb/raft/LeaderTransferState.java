@@ -88,12 +88,9 @@ final class LeaderTransferState {
     }
 
     private void sendTimeoutNow(long to) {
-        ReplicationProgress peer = node.tracker.peer(to);
-        if (peer.canBumpCommit(node.log.committed())) {
-            // Otherwise it might campaign with a former membership, and wait for the votes of removed peers.
-            node.leaderState.sendAppend(peer, true);
-        }
         timeoutNowSent = true;
-        node.send(Message.to(to, MessageType.TIMEOUT_NOW));
+        // With a former membership the target might still be a learner, or wait for the votes of removed peers.
+        long committed = node.log.committed();
+        node.send(Message.to(to, MessageType.TIMEOUT_NOW).log(node.log.term(committed), committed));
     }
 }

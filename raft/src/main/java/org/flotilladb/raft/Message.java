@@ -8,7 +8,7 @@ import java.util.Objects;
  *
  * @param index the entry before the first of {@code entries} (APP), the entry acknowledged or rejected (APP_RESP), the
  *     last entry (VOTE, PRE_VOTE), the index to wait for (READ_INDEX_RESP), the entry at which the group hibernates or
- *     0 (HEARTBEAT, HEARTBEAT_RESP)
+ *     0 (HEARTBEAT, HEARTBEAT_RESP), the last committed entry (TIMEOUT_NOW)
  * @param logTerm the term of that entry
  * @param rejectHint the index at which the follower's log may match (rejected APP_RESP)
  * @param context bytes that the response must return (HEARTBEAT, READ_INDEX)

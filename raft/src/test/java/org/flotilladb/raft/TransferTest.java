@@ -48,6 +48,24 @@ class TransferTest {
         assertEquals(2, group.leader());
     }
 
+    /** As a learner the target would ignore the request, and the group would reject writes for an election timeout. */
+    @Test
+    void promotedTargetLeadsAlthoughItMissedTheCommitIndex() throws Exception {
+        RaftTestGroup group =
+                RaftTestGroup.joinable(ConfState.ofVoters(1L, 2L), 3, builder -> builder.eagerCommit(false));
+        group.elect(1);
+        group.node(1).proposeConfChange(ConfChange.of(Transition.AUTO, List.of(new Single(Kind.ADD_LEARNER, 3))));
+        group.settle();
+        group.filter(message ->
+                message.type() != MessageType.APP || !message.entries().isEmpty());
+        group.node(1).proposeConfChange(ConfChange.of(Transition.AUTO, List.of(new Single(Kind.ADD_VOTER, 3))));
+        group.settle();
+        assertEquals(ConfState.ofVoters(1L, 2L, 3L), group.members(1));
+        group.node(1).transferLeader(3, group.nowNs);
+        group.settle();
+        assertEquals(3, group.leader());
+    }
+
     @Test
     void laggingTargetCatchesUpFirst() throws Exception {
         RaftTestGroup group = RaftTestGroup.of(3);
