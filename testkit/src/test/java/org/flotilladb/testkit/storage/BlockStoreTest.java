@@ -297,6 +297,16 @@ class BlockStoreTest {
         assertEquals(2980, count(before, span));
     }
 
+    @Test
+    void countEndsWithItsSpanInsideAndBetweenBlocks() {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 3000, WriteRecord.put(1, VALUE));
+        scan(0, 3000, false, 128);
+        for (int end = 1; end <= 3000; end++) {
+            assertEquals(end, count(store.rows(), new KeySpan(key(0), key(end))));
+        }
+    }
+
     /** Reads one page, whose limit is far below the rows of the span. */
     private static int count(RowSnapshot rows, KeySpan span) {
         return rows.scan(span, false, 400, LocalReads.ONLY_COUNT, Long.MAX_VALUE, MvccReader.NO_BYPASS)

@@ -95,11 +95,11 @@ final class BlockCache {
         return block;
     }
 
-    /** Passes the blocks that start at or above a key to a visitor, in their order, until it returns false. */
-    void visitFrom(byte[] key, Predicate<RowBlock> visitor) {
+    /** Passes the blocks that start in a span to a visitor, in their order, until it returns false. */
+    void visit(KeySpan span, Predicate<RowBlock> visitor) {
         int tick = ticks;
         int load = loads;
-        slots.visitFrom(key, slot -> {
+        slots.visit(span, slot -> {
             slot.use(tick, load);
             return visitor.test(slot.block);
         });

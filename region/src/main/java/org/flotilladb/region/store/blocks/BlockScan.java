@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads;
@@ -54,7 +55,6 @@ final class BlockScan {
     /** The rows of whole blocks, which are not among {@link #rows}. */
     private int counted;
 
-    private byte @Nullable [] countedUpTo;
     private long bytes;
     private int keysPassed;
     private byte @Nullable [] resumeKey;
@@ -102,22 +102,43 @@ final class BlockScan {
 
     /** Adds up the whole blocks with which a span begins. Returns false if there is none. */
     private boolean countBlocks(KeySpan span) {
-        countedUpTo = span.start();
-        cache.visitFrom(span.start(), block -> {
-            boolean counts = Arrays.equals(block.span.start(), countedUpTo)
-                    && !span.endsBefore(block.span)
-                    && block.isAllCurrent(snapshot.batch, readTs);
-            if (counts) {
-                counted += block.liveRows;
-                countedUpTo = block.span.end();
-            }
-            return counts && counted < MAX_COUNTED_ROWS;
-        });
-        if (Arrays.equals(countedUpTo, span.start())) {
+        BlockCount count = new BlockCount(span.start());
+        cache.visit(span, count);
+        RowBlock last = count.last;
+        if (last == null) {
             return false;
         }
-        pass(new KeySpan(span.start(), countedUpTo));
+        // The others end where a block starts, so inside the span.
+        boolean isWhole = !span.endsBefore(last.span);
+        byte[] end = isWhole ? last.span.end() : last.span.start();
+        if (Arrays.equals(end, span.start())) {
+            return false;
+        }
+        counted += count.liveRows - (isWhole ? 0 : last.liveRows);
+        pass(new KeySpan(span.start(), end));
         return true;
+    }
+
+    /** Accepts adjacent blocks whose rows are all current. */
+    private final class BlockCount implements Predicate<RowBlock> {
+        private byte @Nullable [] nextStart;
+        private @Nullable RowBlock last;
+        private int liveRows;
+
+        BlockCount(byte[] start) {
+            nextStart = start;
+        }
+
+        @Override
+        public boolean test(RowBlock block) {
+            if (!Arrays.equals(block.span.start(), nextStart) || !block.isAllCurrent(snapshot.batch, readTs)) {
+                return false;
+            }
+            last = block;
+            liveRows += block.liveRows;
+            nextStart = block.span.end();
+            return counted + liveRows < MAX_COUNTED_ROWS;
+        }
     }
 
     /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */

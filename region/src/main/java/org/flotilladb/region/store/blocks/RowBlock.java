@@ -58,7 +58,7 @@ final class RowBlock {
     /** See {@link BlockRow#batch}. Null until a row changes. */
     private final long @Nullable [] batches;
 
-    /** The last commit timestamp of all rows; -1 until a count needs it. */
+    /** The last commit timestamp of all rows, the purged ones too; -1 until a count needs it. */
     private volatile long newestTs = -1;
 
     /** The same for their write batches, or the maximum if a row is locked. Written before {@link #newestTs}. */
@@ -157,8 +157,8 @@ final class RowBlock {
     boolean isAllCurrent(long batch, long readTs) {
         long lastTs = newestTs;
         if (lastTs < 0) {
-            long lastBatch = 0;
-            lastTs = 0;
+            long lastBatch = horizon.batch;
+            lastTs = horizon.purgedTs;
             for (int row = 0; row < size(); row++) {
                 lastTs = Math.max(lastTs, commitTs(row));
                 lastBatch = Math.max(lastBatch, isLocked(row) ? Long.MAX_VALUE : batches == null ? 0 : batches[row]);
@@ -166,7 +166,7 @@ final class RowBlock {
             newestBatch = lastBatch;
             newestTs = lastTs;
         }
-        return lastTs <= readTs && newestBatch <= batch && serves(batch, readTs);
+        return lastTs <= readTs && newestBatch <= batch;
     }
 
     boolean hasValue(int row) {

@@ -2,6 +2,7 @@ package org.flotilladb.region.store.blocks;
 
 import java.util.Arrays;
 import java.util.function.Predicate;
+import org.flotilladb.region.store.mvcc.KeySpan;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,18 +139,25 @@ final class SlotIndex {
         return (BlockSlot) next;
     }
 
-    /** Passes the slots that start at or above a key to a visitor, in their order, until it returns false. */
-    void visitFrom(byte[] key, Predicate<BlockSlot> visitor) {
-        visit(root, key, visitor);
+    /** Passes the slots that start in a span to a visitor, in their order, until it returns false. */
+    void visit(KeySpan span, Predicate<BlockSlot> visitor) {
+        visit(root, span.start(), span.end(), visitor);
     }
 
-    private static boolean visit(Node node, byte @Nullable [] key, Predicate<BlockSlot> visitor) {
+    /** @param start null if the whole node lies above it; likewise the end */
+    private static boolean visit(
+            Node node, byte @Nullable [] start, byte @Nullable [] end, Predicate<BlockSlot> visitor) {
         boolean isLeaf = node == EMPTY || node.items[0] instanceof BlockSlot;
-        int first =
-                key == null ? 0 : isLeaf ? node.countBelow(key, false) : Math.max(0, node.countBelow(key, true) - 1);
-        for (int at = first; at < node.items.length; at++) {
+        int first = start == null
+                ? 0
+                : isLeaf ? node.countBelow(start, false) : Math.max(0, node.countBelow(start, true) - 1);
+        int last = node.countBelow(end, false) - 1;
+        for (int at = first; at <= last; at++) {
             Object item = node.items[at];
-            if (!(isLeaf ? visitor.test((BlockSlot) item) : visit((Node) item, at == first ? key : null, visitor))) {
+            boolean continues = isLeaf
+                    ? visitor.test((BlockSlot) item)
+                    : visit((Node) item, at == first ? start : null, at == last ? end : null, visitor);
+            if (!continues) {
                 return false;
             }
         }
