@@ -32,6 +32,9 @@ public interface KvStore extends KvReader, AutoCloseable {
         return false;
     }
 
+    /** Frees what the store has kept for further reads. The writing thread calls it several times a second. */
+    default void tick() {}
+
     /** A new, empty batch. */
     KvBatch batch();
 

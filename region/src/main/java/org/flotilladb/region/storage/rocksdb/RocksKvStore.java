@@ -259,6 +259,19 @@ public final class RocksKvStore implements KvStore {
         return new RocksSnapshot();
     }
 
+    /** An iterator keeps the write buffers and files that RocksDB has replaced meanwhile. */
+    @Override
+    public void tick() {
+        if (snapshots.keepsIterators()) {
+            int slot = users.enter();
+            try {
+                snapshots.drop();
+            } finally {
+                users.exit(slot);
+            }
+        }
+    }
+
     @Override
     public KvBatch batch() {
         return new Batch();
@@ -409,7 +422,18 @@ public final class RocksKvStore implements KvStore {
 
         @Override
         public Pair first(Family family, byte[] key, byte[] upper) {
-            return RocksKvStore.this.first(family, key, upper, shared.snapshot);
+            boolean fits = family == Family.WRITE && upper != null && upper.length <= VersionSeeker.MAX_BOUND_BYTES;
+            if (!fits || !shared.seeksOften()) {
+                return RocksKvStore.this.first(family, key, upper, shared.snapshot);
+            }
+            int call = users.enter();
+            try {
+                return shared.first(handles[family.ordinal()], key, upper);
+            } catch (RocksDBException e) {
+                throw unreadable(family, e);
+            } finally {
+                users.exit(call);
+            }
         }
 
         @Override

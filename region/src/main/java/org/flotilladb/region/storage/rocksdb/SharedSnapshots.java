@@ -3,9 +3,13 @@ package org.flotilladb.region.storage.rocksdb;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
+import org.flotilladb.region.runtime.KvReader.Pair;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 
 /**
@@ -13,6 +17,11 @@ import org.rocksdb.Snapshot;
  * the mutex of the database, which is more than a read from memory. One thread writes, and any thread reads.
  */
 final class SharedSnapshots {
+    /** Between frequent writes a snapshot serves few seeks, and a {@link VersionSeeker} would not repay its buffer. */
+    private static final int SEEKS_BEFORE_REUSE = 16;
+
+    private static final int MAX_IDLE_SEEKERS = 16;
+
     private final RocksDB db;
     private final Supplier<ReadOptions> newOptions;
     private final AtomicReference<Shared> current = new AtomicReference<>();
@@ -29,6 +38,34 @@ final class SharedSnapshots {
         final ReadOptions options = newOptions.get().setSnapshot(snapshot);
         private final AtomicInteger users = new AtomicInteger(1);
 
+        /** By thread, so that readers do not contend. */
+        private final AtomicReferenceArray<VersionSeeker> idle = new AtomicReferenceArray<>(MAX_IDLE_SEEKERS);
+
+        /** Threads may lose each other's increments. */
+        private int seeks;
+
+        /** Counts a seek, and returns whether {@link #first} should do it. */
+        boolean seeksOften() {
+            return seeks >= SEEKS_BEFORE_REUSE || ++seeks >= SEEKS_BEFORE_REUSE;
+        }
+
+        /** @param versions the same family in each call */
+        Pair first(ColumnFamilyHandle versions, byte[] key, byte[] upper) throws RocksDBException {
+            int slot = (int) (Thread.currentThread().getId() % MAX_IDLE_SEEKERS);
+            VersionSeeker taken = idle.getAndSet(slot, null);
+            VersionSeeker seeker = taken != null ? taken : new VersionSeeker(db, versions, options);
+            boolean isKept = false;
+            try {
+                Pair found = seeker.first(key, upper);
+                isKept = idle.compareAndSet(slot, null, seeker);
+                return found;
+            } finally {
+                if (!isKept) {
+                    seeker.close();
+                }
+            }
+        }
+
         private boolean retain() {
             for (int now = users.get(); now > 0; now = users.get()) {
                 if (users.compareAndSet(now, now + 1)) {
@@ -43,7 +80,17 @@ final class SharedSnapshots {
             if (users.decrementAndGet() == 0) {
                 options.close();
                 if (!freed) {
+                    closeSeekers();
                     db.releaseSnapshot(snapshot);
+                }
+            }
+        }
+
+        private void closeSeekers() {
+            for (int slot = 0; slot < MAX_IDLE_SEEKERS; slot++) {
+                VersionSeeker seeker = idle.get(slot);
+                if (seeker != null) {
+                    seeker.close();
                 }
             }
         }
@@ -75,6 +122,16 @@ final class SharedSnapshots {
         if (before != null) {
             before.release();
         }
+    }
+
+    boolean keepsIterators() {
+        Shared known = current.get();
+        return known != null && known.seeks >= SEEKS_BEFORE_REUSE;
+    }
+
+    /** The next reader takes a new snapshot. */
+    void drop() {
+        replace(null);
     }
 
     void beginChange() {

@@ -130,8 +130,9 @@ public final class BlockStore implements KvStore {
         return new KeySpan(first, KeySpan.of(key).end());
     }
 
-    /** Called by the loop. */
+    @Override
     public void tick() {
+        stored.tick();
         cache.tick();
         filters.tick();
     }

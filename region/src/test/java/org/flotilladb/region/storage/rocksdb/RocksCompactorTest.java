@@ -78,6 +78,30 @@ class RocksCompactorTest {
     }
 
     @Test
+    void readsOfSingleKeysKeepReplacedFilesOnlyUntilTheNextTick() {
+        try (KvStore store = filledStore()) {
+            KvBatch batch = store.batch();
+            for (int i = 0; i < ROWS; i++) {
+                batch.put(Family.WRITE, key(i), store.get(Family.DEFAULT, key(i)));
+            }
+            store.write(batch);
+            assertTrue(compact(store, true));
+            long beforeBytes = sizeBytes();
+            try (KvSnapshot snapshot = store.snapshot()) {
+                for (int i = 0; i < ROWS; i++) {
+                    assertEquals(
+                            ROW_BYTES,
+                            snapshot.first(Family.WRITE, key(i), key(i + 1)).value().length);
+                }
+            }
+            assertTrue(compact(store, true));
+            assertTrue(sizeBytes() > beforeBytes + ROWS * ROW_BYTES / 2);
+            store.tick();
+            assertTrue(sizeBytes() < beforeBytes + ROWS * ROW_BYTES / 2);
+        }
+    }
+
+    @Test
     void onlyRangesWithMuchGarbageAreWorthCompaction() {
         GarbageRanges ranges = new GarbageRanges();
         // Each key has a megabyte.
