@@ -42,8 +42,14 @@ public final class ClusterVersion {
     /** Requests for the keys of all Regions that a Store leads, and newest index entries with their rows. */
     public static final int READS_BY_STORE = 4;
 
+    /** Heartbeats that say where writes come from, and how busy the processors of a node are. */
+    public static final int WRITE_SOURCES = 5;
+
+    /** Requests for which the leader takes the timestamp of their statement. */
+    public static final int LATE_TIMESTAMPS = 5;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 4;
+    public static final int HIGHEST = 5;
 
     private ClusterVersion() {}
 }
