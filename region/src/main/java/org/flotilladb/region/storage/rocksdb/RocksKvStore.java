@@ -47,6 +47,9 @@ public final class RocksKvStore implements KvStore {
     private static final long MAX_WAL_BYTES = 256L << 20;
     private static final int WAL_SHARE_OF_DISK = 32;
 
+    /** Large files go to the disk in such steps. The fsync of a commit would otherwise wait behind a whole file. */
+    static final long BYTES_PER_SYNC = 1 << 20;
+
     static {
         NativeLibrary.load();
     }
@@ -107,7 +110,8 @@ public final class RocksKvStore implements KvStore {
                 .setWriteBufferManager(own(new WriteBufferManager(memory.writeBufferBytes(), cache, false)))
                 .setMaxBackgroundJobs(2)
                 .setMaxFileOpeningThreads(OpeningThreads.of(directory))
-                .setBytesPerSync(1 << 20)
+                .setBytesPerSync(BYTES_PER_SYNC)
+                .setWalBytesPerSync(BYTES_PER_SYNC)
                 .setAvoidFlushDuringShutdown(true);
         if (env != null) {
             options.setEnv(env);

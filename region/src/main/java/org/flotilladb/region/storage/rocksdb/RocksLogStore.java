@@ -126,6 +126,7 @@ public final class RocksLogStore implements LogStore {
                 .setMaxTotalWalSize(2 * writeBufferBytes)
                 .setLevel0FileNumCompactionTrigger(MERGED_FILES)
                 .setMaxBackgroundJobs(2)
+                .setBytesPerSync(RocksKvStore.BYTES_PER_SYNC)
                 .setMaxFileOpeningThreads(OpeningThreads.of(directory))
                 .setAvoidFlushDuringShutdown(true)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION);

@@ -164,7 +164,7 @@ final class SstStaging {
         private final String name;
         private final Runnable ending;
         private final List<Family> families = new ArrayList<>();
-        private final EnvOptions envOptions = new EnvOptions();
+        private final EnvOptions envOptions = new EnvOptions().setBytesPerSync(RocksKvStore.BYTES_PER_SYNC);
         private final Options options = new Options().setCompressionType(CompressionType.LZ4_COMPRESSION);
         private SstFileWriter writer;
 
