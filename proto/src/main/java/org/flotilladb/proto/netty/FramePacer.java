@@ -116,6 +116,10 @@ final class FramePacer extends ChannelDuplexHandler {
     }
 
     private void writeWhole(Frame frame, ChannelPromise promise) {
+        if (receivedBytes - confirmedBytes > SMALL_BYTES) {
+            // This frame pays for the packet. A receipt that becomes due later would need one of its own.
+            writeReceipt(false);
+        }
         window.sent(sizeBytes(frame), nowNs());
         context.write(frame, promise);
     }
@@ -221,8 +225,13 @@ final class FramePacer extends ChannelDuplexHandler {
 
     /** @param responsesWait whether the requests of the other side may wait for a slow transfer of this node */
     void sendReceipt(boolean responsesWait) {
+        writeReceipt(responsesWait);
+        context.flush();
+    }
+
+    private void writeReceipt(boolean responsesWait) {
         confirmedBytes = receivedBytes;
-        context.writeAndFlush(
+        context.write(
                 begin(RECEIPT_ID, RECEIPT_BYTES).writeLong(receivedBytes).writeBoolean(responsesWait),
                 context.voidPromise());
     }

@@ -104,6 +104,19 @@ class FramePacerTest {
     }
 
     @Test
+    void receiptsTravelWithTheResponses() throws IOException {
+        for (int id = 1; id <= 10; id++) {
+            client.writeOutbound(request(id, 10_000));
+            server.writeInbound(client.<ByteBuf>readOutbound());
+            assertEquals(0, server.outboundMessages().size());
+            server.writeOutbound(request(id, 10));
+            carry(1, 0);
+            client.releaseInbound();
+        }
+        assertEquals(10, atServer.size());
+    }
+
+    @Test
     void smallRequestOvertakesLargeOneOnSlowLink() throws IOException {
         Frame large = request(1, 2 << 20);
         client.writeOutbound(large);
