@@ -2,8 +2,10 @@ package org.flotilladb.proto.netty;
 
 import com.google.protobuf.CodedOutputStream;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.MessageToByteEncoder;
 import io.netty.handler.codec.TooLongFrameException;
@@ -35,6 +37,9 @@ final class FrameCodec {
 
     private static final int FLUSH_AFTER = 64;
 
+    /** A larger frame would keep its sender from other work, such as the loop of a Store. */
+    private static final int MAX_DIRECT_BYTES = 64 << 10;
+
     private FrameCodec() {}
 
     /** A frame. */
@@ -44,6 +49,25 @@ final class FrameCodec {
         pipeline.addLast(new FlushConsolidationHandler(FLUSH_AFTER, true));
         pipeline.addLast(new Decoder());
         pipeline.addLast(new Encoder());
+    }
+
+    /**
+     * Sends a frame from any thread.
+     *
+     * @param isAlone whether no further frame is likely to follow at once, with which this one could share a packet
+     */
+    static void send(Channel channel, Frame frame, ChannelPromise promise, boolean isAlone) {
+        boolean isSent = isAlone
+                && frame.envelope().getSerializedSize() <= MAX_DIRECT_BYTES
+                && channel.eventLoop() instanceof DirectWriteLoop loop
+                && loop.tryWrite(channel, () -> {
+                    ChannelHandlerContext consolidation = channel.pipeline().context(FlushConsolidationHandler.class);
+                    channel.write(frame, promise);
+                    consolidation.flush();
+                });
+        if (!isSent) {
+            channel.writeAndFlush(frame, promise);
+        }
     }
 
     /** Accepts frames of the full size, after the handshake. */

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
@@ -337,7 +338,7 @@ public final class NettyServer implements AutoCloseable {
             Envelope now = ResponseLimit.whileUnread(fitting, unreadBytes.get());
             long answerBytes = now.getSerializedSize();
             unreadBytes.addAndGet(answerBytes);
-            context.writeAndFlush(new Frame(id, now)).addListener(written -> {
+            ChannelPromise promise = context.newPromise().addListener(written -> {
                 unreadBytes.addAndGet(-answerBytes);
                 done(context, requestBytes);
                 // The connection is closed, so that the client does not wait for this response until its timeout.
@@ -345,6 +346,12 @@ public final class NettyServer implements AutoCloseable {
                     exceptionCaught(context, written.cause());
                 }
             });
+            // The loop itself may have read further requests.
+            FrameCodec.send(
+                    context.channel(),
+                    new Frame(id, now),
+                    promise,
+                    inFlight.get() == 1 && !context.executor().inEventLoop());
         }
 
         @Override

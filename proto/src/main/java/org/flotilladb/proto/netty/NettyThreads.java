@@ -1,6 +1,8 @@
 package org.flotilladb.proto.netty;
 
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.HashedWheelTimer;
@@ -8,6 +10,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.InternalThreadLocalMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.CallerThread;
 
@@ -38,7 +41,12 @@ public final class NettyThreads implements AutoCloseable {
         this(
                 name,
                 new MultiThreadIoEventLoopGroup(
-                        threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()));
+                        threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()) {
+                    @Override
+                    protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
+                        return new DirectWriteLoop(this, executor, selectors);
+                    }
+                });
     }
 
     private NettyThreads(String name, EventLoopGroup group) {

@@ -4,6 +4,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.SocketChannel;
@@ -85,7 +86,8 @@ final class NodeConnection {
         if (channel == null) {
             connect();
         } else if (channel.isWritable()) {
-            channel.writeAndFlush(new Frame(0, message), channel.voidPromise());
+            // A Store has joined the messages of its round already.
+            FrameCodec.send(channel, new Frame(0, message), channel.voidPromise(), true);
         }
     }
 
@@ -180,7 +182,7 @@ final class NodeConnection {
         }
         Frame frame = new Frame(one.id, one.request);
         one.request = null;
-        channel.writeAndFlush(frame).addListener(written -> {
+        ChannelPromise promise = channel.newPromise().addListener(written -> {
             if (written.isSuccess()) {
                 return;
             }
@@ -198,6 +200,7 @@ final class NodeConnection {
                                 Failure.Kind.LOST, "the connection to " + address + " broke: " + cause.getMessage()));
             }
         });
+        FrameCodec.send(channel, frame, promise, pending.size() == 1);
     }
 
     void fail(long id, Failure failure) {
