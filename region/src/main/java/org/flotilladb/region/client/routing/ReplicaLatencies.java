@@ -12,10 +12,10 @@ import org.flotilladb.proto.Region;
 public final class ReplicaLatencies {
     /** One in this many reads goes to another replica, so that the client notices when a Store becomes faster. */
     private static final int EXPLORATION_INTERVAL = 256;
-    /** The weight of a new response time is one divided by this number. */
-    private static final int SMOOTHING = 8;
-    /** The response time assigned to a replica that cannot serve a read. */
-    private static final long REJECTED_NS = 50_000_000L;
+    /** A slower response raises the time of a Store by one part in this many. */
+    private static final int RISE_PARTS = 128;
+    /** What is added to the time of a replica that cannot serve a read. */
+    private static final long REJECTED_NS = 6_000_000L;
 
     private final ConcurrentSkipListMap<Long, Long> latenciesNs = new ConcurrentSkipListMap<>();
     private final AtomicLong reads = new AtomicLong();
@@ -52,11 +52,15 @@ public final class ReplicaLatencies {
         return latenciesNs.getOrDefault(peer.getStoreId(), 0L);
     }
 
+    /**
+     * The fastest recent response shows the distance. A mean would follow large reads and loads of blocks, and would send the
+     * next reads to a replica that must load the same blocks.
+     */
     public void answered(long storeId, long tookNs) {
-        latenciesNs.merge(storeId, tookNs, (before, now) -> before + (now - before) / SMOOTHING);
+        latenciesNs.merge(storeId, tookNs, (before, now) -> Math.min(now, before + before / RISE_PARTS + 1));
     }
 
     public void refused(long storeId) {
-        answered(storeId, REJECTED_NS);
+        latenciesNs.merge(storeId, REJECTED_NS, Long::sum);
     }
 }
