@@ -159,6 +159,7 @@ public final class BlockingCalls {
                 case CONFLICT, TOO_OLD -> KeySpaceException.Kind.CONFLICT;
                 case STALE_SCHEMA -> KeySpaceException.Kind.STALE_SCHEMA;
                 case READ_AGAIN -> KeySpaceException.Kind.READ_AGAIN;
+                case UNCONFIRMED -> KeySpaceException.Kind.UNCONFIRMED;
                 case LOCK_TIMEOUT -> KeySpaceException.Kind.LOCK_TIMEOUT;
                 case UNAVAILABLE -> KeySpaceException.Kind.UNAVAILABLE;
                 case UNKNOWN_OUTCOME -> KeySpaceException.Kind.UNKNOWN_OUTCOME;

@@ -58,6 +58,8 @@ public final class KeySpaceException extends RuntimeException {
         STALE_SCHEMA("40001", 0),
         /** A statement that reads the newest versions needs a timestamp and must run again. */
         READ_AGAIN("40001", ErrorCode.DEADLOCK_1),
+        /** A shortcut of the statement has failed. H2 undoes only the statement, which then runs again without shortcuts. */
+        UNCONFIRMED("40001", 0),
         /** The disk is full. Reads are still possible. */
         FULL("53100", ErrorCode.GENERAL_ERROR_1),
         /** The database or the connection to it is closed. */

@@ -3,6 +3,7 @@ package org.flotilladb.region.client;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RowReferences;
@@ -11,6 +12,7 @@ import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.read.RemoteNewestReader;
 import org.flotilladb.region.client.read.TimestampReader;
 import org.flotilladb.region.client.routing.RegionClient;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalReads.Page;
 
 /**
@@ -76,10 +78,18 @@ public final class PushdownReads {
                 .setMaxRows(maxRows)
                 .build();
         RemoteNewestReader newest = transaction.newest().remote();
-        return newest != null
-                ? newest.scan(start, end, limit, maxBytes, references)
-                : reads.scanWith(
-                        RegionRequest.newBuilder().setReferences(references), start, end, limit, maxBytes, readTs);
+        if (newest != null) {
+            return newest.scan(start, end, limit, maxBytes, references);
+        }
+        Function<Long, CompletableFuture<PushdownPage>> at = ts ->
+                reads.scanWith(RegionRequest.newBuilder().setReferences(references), start, end, limit, maxBytes, ts);
+        return readTs != LateTimestamps.PENDING
+                ? at.apply(readTs)
+                : transaction
+                        .scanEarly(start, end, limit, references)
+                        .thenCompose(early -> early == null
+                                ? transaction.readTs().thenCompose(at)
+                                : CompletableFuture.completedFuture(early));
     }
 
     /** Adds a range whose result the caller uses to the read set of a serializable transaction. */

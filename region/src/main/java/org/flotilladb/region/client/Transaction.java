@@ -5,15 +5,21 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.ReadRange;
+import org.flotilladb.proto.RowReferences;
 import org.flotilladb.region.client.buffer.ReadSet;
 import org.flotilladb.region.client.buffer.SchemaVersions;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.commit.CommitInput;
 import org.flotilladb.region.client.commit.TransactionCommitter;
+import org.flotilladb.region.client.read.LateStatement;
+import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.read.TimestampReader;
 import org.flotilladb.region.client.routing.RegionClient;
+import org.flotilladb.region.client.routing.SpareTimestamps.Spare;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
@@ -57,6 +63,15 @@ public final class Transaction {
 
     private final NewestReadStatement newest;
     private final TimestampReader reads;
+
+    /** Null unless the statement runs before it has its timestamp. */
+    private volatile LateStatement late;
+
+    /** The position in the buffer at which that statement has begun. */
+    private long lateMark;
+
+    /** Committed values at the timestamp of the statement, or null. The caller's thread only. */
+    private TreeMap<byte[], Read> remembered;
 
     Transaction(TransactionClient client, IsolationLevel isolation) {
         this.client = client;
@@ -119,10 +134,85 @@ public final class Transaction {
     public void beginStatement() {
         newest.end();
         locks.cancelWait();
+        dropUnconfirmed();
+        remembered = null;
         synchronized (this) {
             if (readCommitted) {
                 readTs = 0;
                 statementNumber++;
+            }
+        }
+    }
+
+    /**
+     * Lets a statement that has just begun run without its timestamp, if that can save a request. Its first lock, its commit
+     * or {@link #readTs} then takes the timestamp. They fail with UNCONFIRMED if the statement would have read other rows or
+     * another catalog epoch at it. Until then its results are not valid.
+     *
+     * @param readsEarly false if the first read takes the timestamp
+     */
+    public CompletableFuture<Void> deferTimestamp(boolean readsEarly) {
+        if (!readCommitted || regions.placement().lateTimestampNode() == null || tryReadTs() > 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        long requestedBy;
+        synchronized (this) {
+            requestedBy = statementNumber;
+            Spare spare = startTs == 0 ? regions.placement().spares().take() : null;
+            if (spare != null) {
+                start(spare.timestamp(), spare.receivedNs());
+            }
+            if (startTs != 0) {
+                defer(readsEarly);
+                return CompletableFuture.completedFuture(null);
+            }
+        }
+        return regions.placement().timestamp().thenAccept(fresh -> {
+            synchronized (this) {
+                if (requestedBy == statementNumber && startTs == 0 && !ended) {
+                    start(fresh, regions.nowNs());
+                    defer(readsEarly);
+                }
+            }
+        });
+    }
+
+    private void defer(boolean readsEarly) {
+        lateMark = buffer.mark();
+        late = new LateStatement(regions, readsEarly);
+    }
+
+    /** Whether the statement has deferred its timestamp, and still has none. */
+    public boolean isUnconfirmed() {
+        return late != null;
+    }
+
+    LateStatement late() {
+        return late;
+    }
+
+    /** Uses a late timestamp, unless its statement has ended or has received another one. Returns that of the statement. */
+    synchronized long confirmed(LateStatement statement, long timestamp) {
+        if (late == statement) {
+            buffer.confirm(lateMark, timestamp);
+            schemaVersions.confirm(timestamp);
+            useReadTs(timestamp);
+            late = null;
+        }
+        return readTs;
+    }
+
+    /** Undoes a statement that has ended without its timestamp. It has no locks. */
+    public void dropUnconfirmed() {
+        if (late == null) {
+            return;
+        }
+        locks.cancelWait();
+        synchronized (this) {
+            if (late != null && !ended) {
+                buffer.rollbackTo(lateMark);
+                schemaVersions.removePending();
+                late = null;
             }
         }
     }
@@ -171,6 +261,9 @@ public final class Transaction {
             if (readTs != 0) {
                 return readTs;
             }
+            if (late != null) {
+                return -1;
+            }
             if (!readCommitted && startTs != 0) {
                 useReadTs(startTs);
                 return readTs;
@@ -187,12 +280,16 @@ public final class Transaction {
         readsNewerVersions = false;
         noteReadTs(ts);
         if (startTs == 0) {
-            startTs = ts;
-            startedNs = regions.nowNs();
-            if (!ended) {
-                registered = true;
-                client.open().begins(ts);
-            }
+            start(ts, regions.nowNs());
+        }
+    }
+
+    private synchronized void start(long ts, long atNs) {
+        startTs = ts;
+        startedNs = atNs;
+        if (!ended) {
+            registered = true;
+            client.open().begins(ts);
         }
     }
 
@@ -238,6 +335,10 @@ public final class Transaction {
         if (newest.isOn()) {
             return CompletableFuture.completedFuture(NEWEST);
         }
+        LateStatement statement = late;
+        if (statement != null) {
+            return statement.confirm().thenApply(timestamp -> confirmed(statement, timestamp));
+        }
         long ts = tryReadTs();
         if (ts > 0) {
             return CompletableFuture.completedFuture(ts);
@@ -262,8 +363,8 @@ public final class Transaction {
         if (local != Read.NOT_SERVED) {
             return CompletableFuture.completedFuture(local.value());
         }
-        if (newest.isOn()) {
-            return newest.getAll(List.of(key)).thenApply(values -> values.get(0));
+        if (newest.isOn() || late != null) {
+            return fetchAll(List.of(key)).thenApply(values -> values.get(0));
         }
         return readTs().thenCompose(ts -> reads.get(key, ts));
     }
@@ -272,6 +373,10 @@ public final class Transaction {
     private Read tryGet(byte[] key) {
         if (newest.isOn()) {
             return newest.tryGet(key);
+        }
+        Read known = remembered == null ? null : remembered.get(key);
+        if (known != null) {
+            return known;
         }
         if (regions.environment().local() == null) {
             return Read.NOT_SERVED;
@@ -288,13 +393,22 @@ public final class Transaction {
 
     /** As {@link #getAll(List)}, but the keys do not join the read set: a later version of them causes no conflict. */
     public CompletableFuture<List<byte[]>> peekAll(List<byte[]> keys) {
-        return getAll(keys, true, true);
+        // Callers keep what they learn here beyond the statement, so an early read will not do.
+        return late == null ? getAll(keys, true, true) : readTs().thenCompose(ts -> getAll(keys, true, true));
     }
 
     /** As {@link #getAll(List)}, without buffered writes. */
     public CompletableFuture<List<byte[]>> getAllCommitted(List<byte[]> keys) {
         keys.forEach(this::addReadKey);
         return getAll(keys, false, false);
+    }
+
+    /** Keeps a result of {@link #getAllCommitted} for the further reads of this statement. */
+    public void remember(byte[] key, byte[] value) {
+        if (remembered == null) {
+            remembered = new TreeMap<>(Arrays::compareUnsigned);
+        }
+        remembered.put(key, new Read(value, null));
     }
 
     private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
@@ -330,6 +444,16 @@ public final class Transaction {
         if (newest.isOn()) {
             return newest.getAll(keys);
         }
+        LateStatement statement = late;
+        return statement == null
+                ? fetchAtTimestamp(keys)
+                : statement
+                        .getAll(keys)
+                        .thenCompose(values ->
+                                values == null ? fetchAtTimestamp(keys) : CompletableFuture.completedFuture(values));
+    }
+
+    private CompletableFuture<List<byte[]>> fetchAtTimestamp(List<byte[]> keys) {
         TreeMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
         List<byte[]> sorted = keys.stream().sorted(Arrays::compareUnsigned).toList();
         return readTs().thenCompose(ts -> reads.getAll(sorted, ts, found))
@@ -341,16 +465,26 @@ public final class Transaction {
      * page starts. The page never contains a lock.
      */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {
-        long ts = newest.isOn() ? NEWEST : tryReadTs();
+        long ts = newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : tryReadTs();
         return ts > 0
                 ? scan(start, end, reverse, limit, maxBytes, ts)
                 : readTs().thenCompose(fresh -> fetchPage(start, end, reverse, limit, maxBytes, fresh));
     }
 
     /**
-     * As {@link #scan(byte[], byte[], boolean, int, int)}, at a timestamp at which this transaction has already read.
+     * As {@link #scan(byte[], byte[], boolean, int, int)}, at a timestamp at which this transaction has already read,
+     * or at {@link LateTimestamps#PENDING} for that of a statement that has deferred it.
      */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
+        if (ts == LateTimestamps.PENDING) {
+            Function<Long, CompletableFuture<Page>> at = known -> scan(start, end, reverse, limit, maxBytes, known);
+            return reverse
+                    ? readTs().thenCompose(at)
+                    : scanEarly(start, end, limit, null)
+                            .thenCompose(early -> early == null
+                                    ? readTs().thenCompose(at)
+                                    : CompletableFuture.completedFuture(early.page()));
+        }
         Page local = tryScan(start, end, reverse, limit, maxBytes, ts);
         if (local == Page.NOT_SERVED && ts == NEWEST) {
             return newest.scan(start, end, reverse, limit, maxBytes);
@@ -360,9 +494,17 @@ public final class Transaction {
                 : fetchPage(start, end, reverse, limit, maxBytes, ts);
     }
 
+    /** Completes with null if the caller must read at the timestamp. */
+    CompletableFuture<PushdownPage> scanEarly(byte[] start, byte[] end, int limit, RowReferences references) {
+        LateStatement statement = late;
+        return statement == null
+                ? CompletableFuture.completedFuture(null)
+                : statement.scan(start, end, limit, references);
+    }
+
     /** Whether a scan may be in progress during other calls. It then changes no state of the transaction. */
     public boolean mayScanAhead() {
-        return readSet == null && !newest.isOn();
+        return readSet == null && !newest.isOn() && late == null;
     }
 
     private CompletableFuture<Page> fetchPage(
@@ -376,7 +518,8 @@ public final class Transaction {
         if (ts == NEWEST) {
             return newest.tryScan(start, end, reverse, limit, maxBytes);
         }
-        Page page = reads.tryScan(start, end, reverse, limit, maxBytes, ts);
+        long known = ts == LateTimestamps.PENDING ? currentReadTs() : ts;
+        Page page = known == 0 ? Page.NOT_SERVED : reads.tryScan(start, end, reverse, limit, maxBytes, known);
         return page == Page.NOT_SERVED ? page : addToReadSet(start, end, reverse, page);
     }
 
@@ -387,6 +530,9 @@ public final class Transaction {
      * start timestamp.
      */
     private synchronized long writeTs() {
+        if (late != null) {
+            return LateTimestamps.PENDING;
+        }
         return readCommitted && readTs > startTs ? readTs : 0;
     }
 
@@ -439,7 +585,7 @@ public final class Transaction {
     public void plans(byte[] prefix) {
         long mark = buffer().mark();
         synchronized (this) {
-            schemaVersions.add(prefix, readTs, mark);
+            schemaVersions.add(prefix, late == null ? readTs : LateTimestamps.PENDING, mark);
         }
     }
 
@@ -462,8 +608,14 @@ public final class Transaction {
 
     /** Undoes the writes after a savepoint position. Locks remain held, except the locks of undone inserts. */
     public void rollbackTo(long mark) {
-        List<byte[]> undone = buffer().rollbackTo(mark);
-        schemaVersions.rollbackTo(mark, buffer);
+        locks.cancelWait();
+        List<byte[]> undone;
+        // The late timestamp of a cancelled statement may arrive now.
+        synchronized (this) {
+            undone = buffer.rollbackTo(mark);
+            schemaVersions.rollbackTo(mark, buffer);
+            lateMark = Math.min(lateMark, mark);
+        }
         locks.releaseInserted(undone);
     }
 
@@ -490,6 +642,14 @@ public final class Transaction {
         return locks.readsNewest() && buffer().get(key) == null
                 ? locks.lock(key, waitMs, true)
                 : CompletableFuture.completedFuture(new LockedRow(null, false));
+    }
+
+    /**
+     * Locks keys that this statement has read, with few requests and without a wait. Fails with UNCONFIRMED, and locks none
+     * of them, if another transaction holds one or has changed it since.
+     */
+    public CompletableFuture<Void> lockUnchanged(List<byte[]> keys) {
+        return locks.lockUnchanged(keys);
     }
 
     /**
@@ -545,23 +705,41 @@ public final class Transaction {
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }
+        return timestampsForCommit()
+                .whenComplete((ts, failure) -> {
+                    if (failure != null) {
+                        buffer.giveBack();
+                    }
+                })
+                .thenCompose(ts -> commitFrom(ts, lockWaitMs))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        late = null;
+                    }
+                    unregister();
+                    locks.releaseAll(failure == null);
+                });
+    }
+
+    /** Obtains the timestamps that the commit needs from the Placement Driver, and returns the start timestamp. */
+    private CompletableFuture<Long> timestampsForCommit() {
         long known = startTs();
-        CompletableFuture<Long> start = known != 0 ? CompletableFuture.completedFuture(known) : readTs();
-        if (hasReadNewerVersions()) {
-            // A leader may have chosen the commit timestamp of a version that was read just above the last timestamp of
-            // the Placement Driver. This new timestamp is at least as high, and the commit timestamp will be above it.
-            start = start.thenCompose(ts -> regions.placement().timestamp().thenApply(fresh -> {
-                noteReadTs(fresh);
-                return ts;
-            }));
+        LateStatement statement = late;
+        if (statement != null) {
+            return statement.fitsCommit(buffer)
+                    ? CompletableFuture.completedFuture(known)
+                    : readTs().thenApply(ts -> known);
         }
-        return start.thenCompose(ts -> commitFrom(ts, lockWaitMs)).whenComplete((done, failure) -> {
-            unregister();
-            locks.releaseAll(failure == null);
-            if (startTs() == 0) {
-                buffer.giveBack();
-            }
-        });
+        CompletableFuture<Long> start = known != 0 ? CompletableFuture.completedFuture(known) : readTs();
+        if (!hasReadNewerVersions()) {
+            return start;
+        }
+        // A leader may have chosen the commit timestamp of a version that was read just above the last timestamp of
+        // the Placement Driver. This new timestamp is at least as high, and the commit timestamp will be above it.
+        return start.thenCompose(ts -> regions.placement().timestamp().thenApply(fresh -> {
+            noteReadTs(fresh);
+            return ts;
+        }));
     }
 
     private CompletableFuture<Void> commitFrom(long ts, long lockWaitMs) {
@@ -581,7 +759,8 @@ public final class Transaction {
                 ts,
                 startTs == 0 ? regions.nowNs() : startedNs,
                 highestReadTs,
-                freesSpace);
+                freesSpace,
+                late == null ? null : late.request(null));
     }
 
     /** Ends the transaction without a commit. */

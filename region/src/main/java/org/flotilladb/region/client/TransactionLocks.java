@@ -14,6 +14,7 @@ import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.LockKeysResponse;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.region.client.buffer.InsertLocks;
 import org.flotilladb.region.client.buffer.WriteBuffer;
@@ -23,9 +24,11 @@ import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.lock.LockErrors;
 import org.flotilladb.region.client.lock.LockResolver;
+import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.RequestRouter;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
 
 /**
@@ -74,6 +77,13 @@ final class TransactionLocks {
         private final boolean inserts;
         private volatile boolean readsNewest;
         private volatile boolean ifPresent;
+
+        /** Whether the call fails unless all keys are free, and as the statement has read them. */
+        private volatile boolean ifUnchanged;
+
+        /** Null unless the first request takes the timestamp of the statement. */
+        private volatile LateStatement late;
+
         private final long deadlineNs;
         private final RetryBackoff backoff;
         private final CompletableFuture<Void> result = new CompletableFuture<>();
@@ -134,8 +144,27 @@ final class TransactionLocks {
         Attempt attempt = begin(List.of(key), false, waitMs);
         attempt.readsNewest = readsNewest();
         attempt.ifPresent = ifPresent;
-        run(attempt, transaction.readTs());
+        run(attempt);
         return attempt.result.thenApply(done -> new LockedRow(attempt.values.get(key), attempt.foundNewer));
+    }
+
+    /** See {@link Transaction#lockUnchanged}. */
+    CompletableFuture<Void> lockUnchanged(List<byte[]> keys) {
+        TreeSet<byte[]> missing = new TreeSet<>(Arrays::compareUnsigned);
+        keys.stream().filter(key -> !buffer.holds(key)).forEach(missing::add);
+        if (missing.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Attempt attempt = begin(List.copyOf(missing), false, 0);
+        attempt.ifUnchanged = true;
+        run(attempt);
+        return attempt.result.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                ClientException.of(failure).kind() == ClientException.Kind.LOCK_TIMEOUT ? contended() : failure));
+    }
+
+    private static ClientException contended() {
+        return new ClientException(
+                ClientException.Kind.UNCONFIRMED, "another transaction has locked or changed a row of the statement");
     }
 
     /** Whether a lock may return a row that is newer than the timestamp of its request. */
@@ -150,7 +179,7 @@ final class TransactionLocks {
         }
         Attempt attempt = begin(keys, true, waitMs);
         // The read timestamp of the statement is sufficient: the leader reports a newer version of a key.
-        run(attempt, transaction.readTs());
+        run(attempt);
         return attempt.result.thenApply(done -> {
             // The existing rows join the read set of a serializable transaction.
             attempt.values.keySet().forEach(transaction::addReadKey);
@@ -169,7 +198,11 @@ final class TransactionLocks {
         return attempt;
     }
 
-    private void run(Attempt attempt, CompletableFuture<Long> forUpdateTs) {
+    private void run(Attempt attempt) {
+        LateStatement late = transaction.late();
+        attempt.late = late != null && late.isNearTimestamps(attempt.next()) ? late : null;
+        CompletableFuture<Long> forUpdateTs =
+                attempt.late == null ? transaction.readTs() : CompletableFuture.completedFuture(LateTimestamps.PENDING);
         forUpdateTs
                 .thenCompose(ts -> {
                     attempt.firstTs = ts;
@@ -217,14 +250,17 @@ final class TransactionLocks {
         synchronized (transaction) {
             if (pending == attempt) {
                 pending = null;
+                if (failure != null && attempt.ifUnchanged) {
+                    buffer.unlock(attempt.keys);
+                }
             }
         }
         attempt.resendTimer.cancel();
         if (failure == null) {
             attempt.result.complete(null);
         } else {
-            if (attempt.inserts && !attempt.result.isDone()) {
-                release(attempt.lastPart);
+            if ((attempt.inserts || attempt.ifUnchanged) && !attempt.result.isDone()) {
+                release(attempt.inserts ? attempt.lastPart : attempt.keys);
             }
             attempt.result.completeExceptionally(failure);
         }
@@ -252,10 +288,13 @@ final class TransactionLocks {
 
     private CompletableFuture<Void> send(Attempt attempt, long forUpdateTs) {
         byte[] next;
+        long knownTs;
         synchronized (transaction) {
             next = attempt.next();
+            // Another request may have brought the late timestamp meanwhile.
+            knownTs = Math.max(forUpdateTs, attempt.firstTs);
         }
-        return client.cache().locate(next).thenCompose(route -> send(attempt, forUpdateTs, route));
+        return client.cache().locate(next).thenCompose(route -> send(attempt, knownTs, route));
     }
 
     private CompletableFuture<Void> send(Attempt attempt, long forUpdateTs, Route route) {
@@ -289,8 +328,22 @@ final class TransactionLocks {
             if (result.regroup()) {
                 return client.regroup(deadlineNs, () -> send(attempt, forUpdateTs));
             }
-            return onResponse(attempt, part, forUpdateTs, result.response().getLockKeys());
+            RegionResponse response = result.response();
+            return onResponse(attempt, part, response.hasLate() ? confirm(attempt, response) : forUpdateTs, response);
         });
+    }
+
+    /** Returns the timestamp that the leader has taken for this request. */
+    private long confirm(Attempt attempt, RegionResponse response) {
+        client.placement().received(response.getLate());
+        long timestamp = response.getLate().getTimestamp();
+        synchronized (transaction) {
+            if (isWanted(attempt)) {
+                attempt.firstTs = transaction.confirmed(attempt.late, timestamp);
+                transaction.noteReadTs(Math.max(timestamp, response.getLate().getSpare()));
+            }
+        }
+        return timestamp;
     }
 
     private RegionRequest.Builder request(Attempt attempt, List<byte[]> part, long forUpdateTs, long waitMs) {
@@ -303,7 +356,8 @@ final class TransactionLocks {
         }
         transaction.noteReadTs(forUpdateTs);
         LockKeysRequest.Builder lock = newRequest()
-                .setForUpdateTs(forUpdateTs)
+                // The leader returns no rows above this timestamp, and a group needs none.
+                .setForUpdateTs(attempt.ifUnchanged ? 0 : forUpdateTs)
                 .setWaitMs(waitMs)
                 .setReadsNewest(attempt.readsNewest)
                 .setIfPresent(attempt.ifPresent);
@@ -312,7 +366,10 @@ final class TransactionLocks {
         if (attempt.liveOwner != 0) {
             lock.addLookedInto(attempt.liveOwner);
         }
-        return RegionRequest.newBuilder().setLockKeys(lock);
+        RegionRequest.Builder request = RegionRequest.newBuilder().setLockKeys(lock);
+        return forUpdateTs == LateTimestamps.PENDING
+                ? request.setLate(attempt.late.request(attempt.readsNewest ? part.get(0) : null))
+                : request;
     }
 
     private LockKeysRequest.Builder newRequest() {
@@ -323,7 +380,8 @@ final class TransactionLocks {
     }
 
     private CompletableFuture<Void> onResponse(
-            Attempt attempt, List<byte[]> part, long forUpdateTs, LockKeysResponse response) {
+            Attempt attempt, List<byte[]> part, long forUpdateTs, RegionResponse received) {
+        LockKeysResponse response = received.getLockKeys();
         if (response.getAskedAgain()) {
             // The repeated request receives the result.
             return new CompletableFuture<>();
@@ -353,6 +411,9 @@ final class TransactionLocks {
         }
         long lockTs = Math.max(forUpdateTs, response.getNewestCommitTs());
         boolean changedSince = lockTs > forUpdateTs && !attempt.readsNewest;
+        if (changedSince && attempt.ifUnchanged && isWanted(attempt)) {
+            return CompletableFuture.failedFuture(contended());
+        }
         boolean isLate = false;
         boolean isDone = false;
         List<byte[]> unneeded = null;
@@ -364,7 +425,7 @@ final class TransactionLocks {
                 }
                 isLate = attempt.isDone() || attempt.next() != part.get(0);
                 if (!isLate) {
-                    if (lockTs > forUpdateTs) {
+                    if (lockTs > Math.max(forUpdateTs, received.getLate().getSpare())) {
                         transaction.noteNewestReads();
                     }
                     unneeded = noteLocks(attempt, part, lockTs, response);
@@ -402,7 +463,9 @@ final class TransactionLocks {
             boolean exists = row < response.getRowsCount()
                     && response.getRows(row).getKey().equals(ProtoBytes.wrap(key));
             byte[] newest = exists ? response.getRows(row++).getValue().toByteArray() : null;
-            if (!attempt.inserts) {
+            if (attempt.ifUnchanged) {
+                buffer.lock(key, forUpdateTs);
+            } else if (!attempt.inserts) {
                 buffer.lock(key, forUpdateTs);
                 WriteBuffer.Change own = buffer.get(key);
                 newest = own != null && own.writes() ? own.value() : newest;

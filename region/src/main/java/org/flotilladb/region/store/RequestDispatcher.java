@@ -11,6 +11,7 @@ import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.Clock;
@@ -50,6 +51,7 @@ final class RequestDispatcher {
     private final LocalReader reader;
     private final NewestRequests newest;
     private final TimestampRequests reads;
+    private final LateRequests late;
     private final AtomicInteger directReads = new AtomicInteger();
     private final Consumer<RegionPeer> touch;
     private final PlacementHost placement;
@@ -85,6 +87,7 @@ final class RequestDispatcher {
         this.reader = reader;
         this.newest = newest;
         this.reads = reads;
+        this.late = new LateRequests(this::tryTimestamps, reader, settings.failPoints());
         this.touch = touch;
         this.placement = placement;
         this.cluster = cluster;
@@ -128,6 +131,14 @@ final class RequestDispatcher {
         }
         if (loop.queued() >= maxQueued) {
             answer.accept(RegionErrors.busy(tooMany()));
+            return;
+        }
+        if (request.hasLate()) {
+            late.handle(request, answer, this::region);
+            return;
+        }
+        if (request.hasConfirm()) {
+            answer.accept(RegionErrors.unknownRequest());
             return;
         }
         if (request.hasReadNewest()) {
@@ -208,11 +219,7 @@ final class RequestDispatcher {
             answer.accept(notReady(stopped != null ? stopped : tooMany()));
             return;
         }
-        // A client of a new cluster requests timestamps until the node knows its cluster. These requests wait for the
-        // loop, which
-        // stores the id.
-        PlacementGroup group = request.hasTimestamp() && cluster.isKnown() ? placement.group() : null;
-        PlacementResponse timestamps = group == null ? null : group.tryTimestamps(request.getTimestamp());
+        PlacementResponse timestamps = request.hasTimestamp() ? tryTimestamps(request.getTimestamp()) : null;
         if (timestamps != null) {
             answer.accept(timestamps);
             return;
@@ -233,6 +240,12 @@ final class RequestDispatcher {
                 answer.accept(notReady("processing the request failed: " + e));
             }
         });
+    }
+
+    /** Null if only the loop can answer. It must first store the id of a new cluster, for which a client requests timestamps. */
+    private PlacementResponse tryTimestamps(TimestampRequest request) {
+        PlacementGroup group = cluster.isKnown() ? placement.group() : null;
+        return group == null ? null : group.tryTimestamps(request);
     }
 
     private String tooMany() {

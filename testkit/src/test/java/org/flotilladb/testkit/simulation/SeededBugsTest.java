@@ -126,6 +126,7 @@ class SeededBugsTest {
                 arguments("lock-wait-kept", DRAWN),
                 arguments("repeat-is-conflict", Set.of(FaultKind.LOSS, FaultKind.DELAY)),
                 arguments("unique-by-read", DRAWN),
+                arguments("early-reads-unchecked", DRAWN),
                 arguments("timestamps-in-store", DRAWN));
     }
 

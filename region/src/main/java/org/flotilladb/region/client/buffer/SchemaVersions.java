@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.region.client.common.ProtoBytes;
+import org.flotilladb.region.runtime.LateTimestamps;
 
 /**
  * The timestamps at which the writes of a transaction were planned, by key prefix. The commit sends them to the Stores,
@@ -15,7 +16,11 @@ public final class SchemaVersions {
     private final TreeMap<byte[], Plan> byPrefix = new TreeMap<>(Arrays::compareUnsigned);
 
     /** @param mark the savepoint position before the first write of the plan */
-    private record Plan(Fence fence, long mark) {}
+    private record Plan(Fence fence, long mark) {
+        boolean isPending() {
+            return fence.getTimestamp() == LateTimestamps.PENDING;
+        }
+    }
 
     public void add(byte[] prefix, long readTs, long mark) {
         if (!byPrefix.containsKey(prefix)) {
@@ -30,6 +35,18 @@ public final class SchemaVersions {
     /** Removes the plans after a savepoint position, except plans with remaining locks. */
     public void rollbackTo(long mark, WriteBuffer buffer) {
         byPrefix.entrySet().removeIf(each -> each.getValue().mark >= mark && !buffer.holdsUnder(each.getKey()));
+    }
+
+    /** Gives the plans of the present statement its late timestamp. */
+    public void confirm(long timestamp) {
+        byPrefix.replaceAll((prefix, plan) -> plan.isPending()
+                ? new Plan(plan.fence.toBuilder().setTimestamp(timestamp).build(), plan.mark)
+                : plan);
+    }
+
+    /** Removes the plans of a statement that has ended without a timestamp. */
+    public void removePending() {
+        byPrefix.values().removeIf(Plan::isPending);
     }
 
     public List<Fence> list() {

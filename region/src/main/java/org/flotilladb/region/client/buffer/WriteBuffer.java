@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.common.ProtoBytes;
+import org.flotilladb.region.runtime.LateTimestamps;
 
 /**
  * The writes and locks of one transaction. Writes are kept in two orders: a log in the order of the calls, and an index
@@ -215,6 +216,18 @@ public final class WriteBuffer {
             insertLocks.add(key, forUpdateTs, isNewer);
             bytes += LOCK_OVERHEAD_BYTES;
         }
+    }
+
+    /** Removes locks that {@link #lock} has added. */
+    public void unlock(List<byte[]> keys) {
+        for (byte[] key : keys) {
+            bytes -= held.remove(key) != null ? key.length + LOCK_OVERHEAD_BYTES : 0;
+        }
+    }
+
+    /** Gives the writes after a savepoint position the late timestamp of their statement. */
+    public void confirm(long mark, long timestamp) {
+        log.replaceTimestamp(mark, LateTimestamps.PENDING, timestamp);
     }
 
     /** Removes the locks of keys whose insert was undone. */

@@ -163,6 +163,18 @@ final class WriteLog {
         }
     }
 
+    /** Replaces a timestamp other than 0 in the records from a position on. */
+    void replaceTimestamp(long from, long oldTs, long newTs) {
+        int first = (int) (from >>> POSITION_BITS);
+        for (int number = first; number < blocks.size(); number++) {
+            for (long position : positionsFrom(number, number == first ? at(from) : 0)) {
+                if (forUpdateTs(position) == oldTs) {
+                    block(position).putLong(at(position) + HEADER_BYTES, newTs);
+                }
+            }
+        }
+    }
+
     private long[] positionsFrom(int number, int from) {
         ByteBuffer block = blocks.get(number);
         long[] positions = new long[16];

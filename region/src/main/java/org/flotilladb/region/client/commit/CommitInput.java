@@ -2,6 +2,7 @@ package org.flotilladb.region.client.commit;
 
 import java.util.List;
 import org.flotilladb.proto.Fence;
+import org.flotilladb.proto.LateTimestampRequest;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 
@@ -15,6 +16,7 @@ import org.flotilladb.region.client.buffer.WriteBuffer;
  * @param startedNs when the transaction took its start timestamp, on the client's monotonic clock
  * @param minCommitTs the highest timestamp that the transaction has read at; the commit timestamp must be above it
  * @param freesSpace whether a Store with a full disk must accept the commit
+ * @param late null unless the leader takes the timestamp of the last statement, which needs a commit in one phase
  */
 public record CommitInput(
         WriteBuffer buffer,
@@ -23,4 +25,5 @@ public record CommitInput(
         long startTs,
         long startedNs,
         long minCommitTs,
-        boolean freesSpace) {}
+        boolean freesSpace,
+        LateTimestampRequest late) {}

@@ -112,7 +112,7 @@ public final class TransactionCommitter {
 
     private CompletableFuture<Void> severalRegions() {
         // An attempt in one phase that is still on its way could write locks of the other kind.
-        return !maybeExecuted && AsyncCommit.isPossible(client, transaction, whole)
+        return !maybeExecuted && transaction.late() == null && AsyncCommit.isPossible(client, transaction, whole)
                 ? new AsyncCommit(client, resolver, counters, batcher, prewriter).run()
                 : twoPhases();
     }
@@ -123,6 +123,9 @@ public final class TransactionCommitter {
         PrewriteRequest.Builder prewrite = prewriter.request(whole).setOnePhase(true);
         validator.reads().forEach(prewrite::addReads);
         RegionRequest.Builder request = RegionRequest.newBuilder().setPrewrite(prewrite);
+        if (transaction.late() != null) {
+            request.setLate(transaction.late());
+        }
         var call = client.router().call(route, request, prewriter.deadlineNs(), prewriter::extendDeadline);
         return call.thenCompose(result -> {
             maybeExecuted |= result.maybeExecuted();
@@ -131,6 +134,9 @@ public final class TransactionCommitter {
             }
             if (result.regroup()) {
                 return prewriter.isPastDeadline() ? fail(deadlineExceeded()) : run();
+            }
+            if (transaction.late() != null) {
+                client.placement().received(result.response().getLate());
             }
             PrewriteResponse response = result.response().getPrewrite();
             if (response.getOnePhaseCommitTs() > 0) {
@@ -159,6 +165,9 @@ public final class TransactionCommitter {
     // ---- two phases ------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> twoPhases() {
+        if (transaction.late() != null) {
+            return fail(new ClientException(ClientException.Kind.UNCONFIRMED, "the commit needs two phases"));
+        }
         mayHaveLocks = true;
         heartbeats.start();
         return prewriter

@@ -15,6 +15,8 @@ public final class ClientException extends RuntimeException {
         TOO_OLD,
         /** A read of the newest versions is not served: wait for the obstacle, or run the statement at a timestamp. */
         READ_AGAIN,
+        /** A late timestamp or a group of locks does not fit what the statement has read. Run it again without them. */
+        UNCONFIRMED,
         /** A schema fence was raised after the statement was planned. Nothing was locked or written. */
         STALE_SCHEMA,
         /** Another transaction held a lock until the lock timeout. */

@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.proto.AllocateIdsRequest;
 import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.LateTimestampResponse;
 import org.flotilladb.proto.LocateRequest;
 import org.flotilladb.proto.LocateResponse;
 import org.flotilladb.proto.MessageTransport;
@@ -44,6 +46,9 @@ public final class PlacementClient {
     private volatile int clusterVersion;
     private boolean updatingNodes;
 
+    private final SpareTimestamps spares;
+    private final AtomicInteger wantedSpares = new AtomicInteger();
+
     /** Callers that requested a timestamp while a request was in flight. They share the next request. */
     private List<CompletableFuture<Long>> queuedCallers = new ArrayList<>();
 
@@ -56,6 +61,7 @@ public final class PlacementClient {
     public PlacementClient(ClientSettings settings, ClientEnvironment environment) {
         this.settings = settings;
         this.environment = environment;
+        this.spares = new SpareTimestamps(environment.clock());
         this.nodes = new NodeList(settings.addresses(), settings.requestTimeoutMs() * 1_000_000L);
     }
 
@@ -84,6 +90,33 @@ public final class PlacementClient {
         return environment.local() == null
                 ? clusterVersion
                 : Math.max(clusterVersion, environment.local().clusterVersion());
+    }
+
+    /** The address of the leader, if it is known, in another process, and can take late timestamps. Otherwise null. */
+    public String lateTimestampNode() {
+        String known = leader;
+        boolean isHere =
+                environment.local() != null && environment.local().address().equals(known);
+        return isHere || clusterVersion() < ClusterVersion.LATE_TIMESTAMPS ? null : known;
+    }
+
+    public SpareTimestamps spares() {
+        return spares;
+    }
+
+    /** Like {@link #timestamp}. The request also brings a spare timestamp. */
+    public CompletableFuture<Long> timestampAndSpare() {
+        wantedSpares.incrementAndGet();
+        return timestamp();
+    }
+
+    /** Learns from the response of a Store what a response of the Placement Driver would have said. */
+    public void received(LateTimestampResponse response) {
+        noteVersion(response.getClusterVersion());
+        updateNodes(response.getStoresVersion());
+        if (response.getSpare() != 0) {
+            spares.add(response.getSpare());
+        }
     }
 
     /** A timestamp without a request, or -1 if the Placement Driver's leader is not in this process. */
@@ -135,8 +168,9 @@ public final class PlacementClient {
             queuedCallers = new ArrayList<>();
         }
         int more = environment.failPoints().hit("timestamps-in-store") ? 1 : 0;
+        int spareCount = Math.min(wantedSpares.getAndSet(0), callers.size());
         PlacementRequest request = PlacementRequest.newBuilder()
-                .setTimestamp(TimestampRequest.newBuilder().setCount(callers.size() + more))
+                .setTimestamp(TimestampRequest.newBuilder().setCount(spareCount + callers.size() + more))
                 .build();
         call(request).whenComplete((response, failure) -> {
             // Sends the next request first, because the completion of the callers may take long.
@@ -149,11 +183,15 @@ public final class PlacementClient {
             noteEpoch(timestamps.getCatalogEpoch());
             noteVersion(timestamps.getClusterVersion());
             updateNodes(timestamps.getStoresVersion());
+            for (int i = 0; i < spareCount; i++) {
+                spares.add(timestamps.getFirst() + i);
+            }
+            long first = timestamps.getFirst() + spareCount;
             if (more > 0) {
-                keepUnused(timestamps.getFirst() + callers.size());
+                keepUnused(first + callers.size());
             }
             for (int i = 0; i < callers.size(); i++) {
-                callers.get(i).complete(timestamps.getFirst() + i);
+                callers.get(i).complete(first + i);
             }
         });
     }

@@ -185,6 +185,7 @@ public final class RequestRouter {
                 }
                 case UNKNOWN_REQUEST -> fail(ClientException.Kind.INTERNAL, error.getMessage());
                 case CHANGE_REFUSED -> fail(ClientException.Kind.REFUSED, error.getMessage());
+                case UNCONFIRMED -> fail(ClientException.Kind.UNCONFIRMED, error.getMessage());
                 case TOO_OLD -> fail(ClientException.Kind.TOO_OLD, tooOldMessage(error));
                 case DISK_FULL -> fail(ClientException.Kind.FULL, error.getMessage());
                 case ENTRY_TOO_LARGE -> fail(ClientException.Kind.TOO_LARGE, error.getMessage());

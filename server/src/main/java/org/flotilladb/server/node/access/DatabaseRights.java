@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.Mutation;
@@ -67,7 +68,11 @@ final class DatabaseRights implements AccessRights {
     }
 
     private boolean permits(RegionRequest request) {
+        if (!request.getLate().getReadsList().stream().allMatch(this::canRead)) {
+            return false;
+        }
         return switch (request.getCommandCase()) {
+            case CONFIRM -> true;
             case GET -> canRead(request.getGet().getKey());
             case BATCH_GET ->
                 request.getBatchGet().getKeysList().stream().allMatch(this::canRead)
@@ -98,6 +103,10 @@ final class DatabaseRights implements AccessRights {
 
     private boolean canRead(ByteString key) {
         return contains(key) || key.startsWith(names) || key.equals(allowJava);
+    }
+
+    private boolean canRead(EarlyRead read) {
+        return read.getEnd().isEmpty() ? canRead(read.getStart()) : contains(read.getStart(), read.getEnd());
     }
 
     private boolean canRead(ScanRequest scan) {

@@ -10,6 +10,8 @@ import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.BatchGetRequest;
+import org.flotilladb.proto.ConfirmRequest;
+import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.ReadNewestRequest;
@@ -51,6 +53,22 @@ class DatabaseRightsTest {
         BatchGetRequest.Builder get = BatchGetRequest.newBuilder().addKeys(own).addOtherKeys(own);
         assertTrue(permits(rights, RegionRequest.newBuilder().setBatchGet(get)));
         assertFalse(permits(rights, RegionRequest.newBuilder().setBatchGet(get.addOtherKeys(FOREIGN))));
+    }
+
+    @Test
+    void earlyReadsNeedRightsToo() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", users);
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+        RegionRequest.Builder request = RegionRequest.newBuilder().setConfirm(ConfirmRequest.getDefaultInstance());
+        EarlyRead.Builder read = request.getLateBuilder().addReadsBuilder().setStart(own);
+        assertTrue(permits(rights, request));
+        read.setEnd(own.concat(FOREIGN));
+        assertTrue(permits(rights, request));
+        read.setEnd(FOREIGN);
+        assertFalse(permits(rights, request));
+        read.setStart(FOREIGN).clearEnd();
+        assertFalse(permits(rights, request));
     }
 
     @Test

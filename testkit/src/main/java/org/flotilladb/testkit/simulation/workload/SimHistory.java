@@ -47,6 +47,10 @@ public final class SimHistory {
         boolean over;
         long ended;
         public long startTs;
+
+        /** Whether the start timestamp may be older than the transaction. */
+        boolean startsEarly;
+
         String why = "";
 
         Op(long uid, String kind, long began) {
@@ -137,7 +141,7 @@ public final class SimHistory {
         op.why = why;
         op.ended = ++sequence;
         hash.event(5, op.uid, state.ordinal());
-        if (op.startTs != 0) {
+        if (op.startTs != 0 && !op.startsEarly) {
             sample(op.began, op.startTs);
         }
     }
@@ -247,6 +251,13 @@ public final class SimHistory {
         }
         raise(floor);
         raise(commits);
+        for (Op op : acknowledged) {
+            Long ts = commitTs.get(op.uid);
+            var earlier = commits.lowerEntry(op.began);
+            if (ts != null && earlier != null && earlier.getValue() >= ts) {
+                violated(op + " has committed at " + ts + ", and began after a commit at " + earlier.getValue());
+            }
+        }
         for (Sample sample : samples) {
             var before = floor.lowerEntry(sample.began);
             if (before != null && before.getValue() >= sample.timestamp) {

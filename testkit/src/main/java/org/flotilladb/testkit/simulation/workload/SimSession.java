@@ -31,6 +31,7 @@ public final class SimSession {
     private final TransactionClient client;
     private final SimNode node;
     private final RandomSource random;
+    private final RandomSource shortcuts;
     private final SimHistory history;
     private final long pauseNs;
     private final LongSupplier idleNs;
@@ -63,6 +64,7 @@ public final class SimSession {
         this.client = client;
         this.node = node;
         this.random = random;
+        this.shortcuts = random.fork("shortcuts");
         this.history = history;
         this.pauseNs = pauseNs;
         this.idleNs = idleNs;
@@ -191,7 +193,8 @@ public final class SimSession {
         doing = kind + ", " + isolation;
         Op op = history.begin(kind);
         Transaction transaction = client.begin(isolation);
-        return body.run(transaction, op)
+        return mayDeferTimestamp(transaction, op)
+                .thenCompose(begun -> body.run(transaction, op))
                 .thenRun(() -> {
                     for (int branch : op.branches) {
                         transaction.insert(
@@ -212,6 +215,19 @@ public final class SimSession {
                     }
                     return commit(transaction, op);
                 });
+    }
+
+    private CompletableFuture<Void> mayDeferTimestamp(Transaction transaction, Op op) {
+        return shortcuts.nextInt(2) == 0
+                ? DONE
+                : transaction.deferTimestamp(true).thenRun(() -> op.startsEarly |= transaction.isUnconfirmed());
+    }
+
+    private CompletableFuture<Void> nextStatement(Transaction transaction, Op op) {
+        return transaction.readTs().thenCompose(confirmed -> {
+            transaction.beginStatement();
+            return mayDeferTimestamp(transaction, op);
+        });
     }
 
     private CompletableFuture<Void> commit(Transaction transaction, Op op) {
@@ -289,7 +305,10 @@ public final class SimSession {
             return nothing();
         }
         boolean takeBack = random.nextInt(4) == 0;
-        return t.getAll(List.of(WorkloadKeys.bytes(from), WorkloadKeys.bytes(to)))
+        List<byte[]> keys = List.of(WorkloadKeys.bytes(from), WorkloadKeys.bytes(to));
+        return t.getAll(keys)
+                .thenCompose(values ->
+                        (shortcuts.nextInt(8) == 0 ? t.lockUnchanged(keys) : DONE).thenApply(locked -> values))
                 .thenAccept(values -> {
                     Cell source = seen(op, values.get(0));
                     Cell target = seen(op, values.get(1));
@@ -313,13 +332,14 @@ public final class SimSession {
         }
         return t.lock(WorkloadKeys.bytes(from), LOCK_WAIT_MS).thenCompose(first -> {
             Cell source = seen(op, first);
-            t.beginStatement();
-            return t.lock(WorkloadKeys.bytes(to), LOCK_WAIT_MS).thenAccept(second -> {
-                Cell target = seen(op, second);
-                t.beginStatement();
-                change(t, op, from, source, -amount);
-                change(t, op, to, target, amount);
-            });
+            return nextStatement(t, op)
+                    .thenCompose(begun -> t.lock(WorkloadKeys.bytes(to), LOCK_WAIT_MS))
+                    .thenAccept(second -> {
+                        Cell target = seen(op, second);
+                        t.beginStatement();
+                        change(t, op, from, source, -amount);
+                        change(t, op, to, target, amount);
+                    });
         });
     }
 
@@ -328,9 +348,9 @@ public final class SimSession {
         String key = WorkloadKeys.counter(branch(), random.nextInt(WorkloadKeys.COUNTERS));
         return read(t, op, key).thenCompose(before -> {
             change(t, op, key, before, 1);
-            t.beginStatement();
             // Reads another row first, so that the statement has a new timestamp.
-            return read(t, op, WorkloadKeys.account(WorkloadKeys.branchOf(key), 0))
+            return nextStatement(t, op)
+                    .thenCompose(begun -> read(t, op, WorkloadKeys.account(WorkloadKeys.branchOf(key), 0)))
                     .thenCompose(other -> read(t, op, key))
                     .thenAccept(own -> change(t, op, key, own, 1));
         });
@@ -355,12 +375,13 @@ public final class SimSession {
         String key = WorkloadKeys.counter(branch(), random.nextInt(WorkloadKeys.COUNTERS));
         return read(t, op, key).thenCompose(before -> {
             change(t, op, key, before, 1);
-            t.beginStatement();
             List<byte[]> others = new ArrayList<>();
             for (int i = 0; i < WorkloadKeys.ACCOUNTS; i++) {
                 others.add(WorkloadKeys.bytes(WorkloadKeys.account(branch(), i)));
             }
-            return t.getAll(others).thenAccept(values -> values.forEach(value -> seen(op, value)));
+            return nextStatement(t, op)
+                    .thenCompose(begun -> t.getAll(others))
+                    .thenAccept(values -> values.forEach(value -> seen(op, value)));
         });
     }
 
