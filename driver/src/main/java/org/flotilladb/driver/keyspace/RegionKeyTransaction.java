@@ -15,6 +15,7 @@ import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.runtime.StaleReads;
 
@@ -23,6 +24,9 @@ import org.flotilladb.region.runtime.StaleReads;
  * one thread.
  */
 final class RegionKeyTransaction implements KeyTransaction {
+    private static final int FIRST_PREFETCHED_KEYS = 64;
+    private static final long MAX_PREFETCHED_BYTES = 4 << 20;
+
     private final Transaction transaction;
     private final TransactionMode mode;
     /** Why the last statement could not read the newest versions; null if it could. */
@@ -40,7 +44,26 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private long readTimestamp() {
         recordRead();
-        return BlockingCalls.await(transaction.readTs());
+        return transaction.isUnconfirmed() ? LateTimestamps.PENDING : BlockingCalls.await(transaction.readTs());
+    }
+
+    @Override
+    public void deferTimestamp(boolean readsEarly) {
+        BlockingCalls.await(transaction.deferTimestamp(readsEarly));
+    }
+
+    @Override
+    public void confirm() {
+        if (transaction.isUnconfirmed()) {
+            BlockingCalls.await(transaction.readTs());
+        }
+    }
+
+    @Override
+    public boolean dropUnconfirmed() {
+        boolean drops = transaction.isUnconfirmed();
+        transaction.dropUnconfirmed();
+        return drops;
     }
 
     @Override
@@ -155,6 +178,24 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public List<byte[]> prefetch(List<byte[]> keys) {
+        List<byte[]> values = new ArrayList<>();
+        long bytes = 0;
+        while (values.size() < keys.size() && bytes < MAX_PREFETCHED_BYTES) {
+            // The first values tell how many fit.
+            long count = values.isEmpty() ? FIRST_PREFETCHED_KEYS : MAX_PREFETCHED_BYTES * values.size() / bytes;
+            for (byte[] value :
+                    getAllCommitted(keys.subList(values.size(), (int) Math.min(keys.size(), values.size() + count)))) {
+                byte[] key = keys.get(values.size());
+                transaction.remember(key, value);
+                values.add(value);
+                bytes += key.length + (value == null ? 0L : value.length);
+            }
+        }
+        return values;
+    }
+
+    @Override
     public List<byte[]> peekAll(List<byte[]> keys) {
         return BlockingCalls.read(transaction, () -> transaction.peekAll(keys));
     }
@@ -181,6 +222,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
+        confirm();
         return new ProgramCursor(new PushdownReads(transaction, readTimestamp()), program, start, end, limitHint);
     }
 
@@ -259,6 +301,11 @@ final class RegionKeyTransaction implements KeyTransaction {
         requireTimestamp();
         LockedRow row = BlockingCalls.await(transaction.lockIfPresent(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
         return row.value() == null ? null : new LockedValue(row.value(), row.isNewer());
+    }
+
+    @Override
+    public void lockUnchanged(List<byte[]> keys) {
+        BlockingCalls.await(transaction.lockUnchanged(keys));
     }
 
     @Override

@@ -223,8 +223,43 @@ public interface KeyTransaction {
      */
     NewKeys lockNew(List<byte[]> keys, long waitMs);
 
-    /** Requests this statement's read timestamp now, so that the catalog epoch in the response is equally recent. */
+    /**
+     * Locks keys that this statement has read, without a wait. Throws UNCONFIRMED if another transaction holds one of them, or
+     * has changed it since.
+     */
+    default void lockUnchanged(List<byte[]> keys) {
+        throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "this key space locks one key at a time");
+    }
+
+    /**
+     * Reads the committed values of keys together, and keeps them for the reads of this statement. Returns those of the first
+     * keys, as far as they fit a few megabytes.
+     */
+    default List<byte[]> prefetch(List<byte[]> keys) {
+        return List.of();
+    }
+
+    /**
+     * Requests this statement's read timestamp now, so that the catalog epoch in the response is equally recent. Does nothing
+     * after {@link #deferTimestamp}.
+     */
     void start();
+
+    /**
+     * Lets a statement that has just begun run without its timestamp. Any later call may take it, and throws UNCONFIRMED if the
+     * statement would have read other rows or another catalog epoch at it.
+     *
+     * @param readsEarly false if the first read takes the timestamp
+     */
+    default void deferTimestamp(boolean readsEarly) {}
+
+    /** Takes a deferred timestamp that is still missing, also after the end of the transaction. Only then are results valid. */
+    default void confirm() {}
+
+    /** Undoes the writes and plans of a statement whose deferred timestamp is still missing, and returns whether it is. */
+    default boolean dropUnconfirmed() {
+        return false;
+    }
 
     /** The present length of the undo list. */
     long mark();

@@ -41,6 +41,11 @@ final class RemoteDatabase implements AutoCloseable {
         return DriverManager.getConnection(url + settings);
     }
 
+    /** A connection with a client and a mirror of the catalog of its own, as in another process. */
+    Connection connectApart() throws SQLException {
+        return DriverManager.getConnection(url.replace("127.0.0.1", "localhost"));
+    }
+
     /** Runs statements on both databases. They must succeed with equal results. */
     void assertSame(String... statements) throws SQLException {
         for (String sql : statements) {
@@ -50,12 +55,20 @@ final class RemoteDatabase implements AutoCloseable {
 
     /** The fewest requests that the node receives in several runs. Background tasks of the client add some to others. */
     long requests(String... statements) throws SQLException {
+        return requests(() -> assertSame(statements));
+    }
+
+    interface Work {
+        void run() throws SQLException;
+    }
+
+    long requests(Work work) throws SQLException {
         long fewest = Long.MAX_VALUE;
         long overhead = Long.MAX_VALUE;
         for (int run = 0; run < 10; run++) {
             long first = counter("requests");
             long before = counter("requests");
-            assertSame(statements);
+            work.run();
             overhead = Math.min(overhead, before - first);
             fewest = Math.min(fewest, counter("requests") - before);
         }

@@ -61,8 +61,8 @@ class RemoteRequestsTest {
     @Test
     void updateByKeyLocksWithItsRead() throws SQLException {
         database.assertSame("SET AUTOCOMMIT OFF");
-        // A timestamp, the lock and the commit.
-        assertEquals(3, database.requests("UPDATE t SET n = n + 1 WHERE id = 7", "COMMIT"));
+        // The lock and the commit.
+        assertEquals(2, database.requests("UPDATE t SET n = n + 1 WHERE id = 7", "COMMIT"));
     }
 
     @ParameterizedTest

@@ -193,9 +193,16 @@ public final class FlotillaSession implements SqlSession {
         if (describe(sql, loop).kind() == Kind.INVALID) {
             loop.run();
         }
-        return loop.description().has(Trait.ONLY_INSERTS)
-                ? new BatchInsertExecutor(this, runner).run(sql, count, items)
-                : Optional.empty();
+        if (loop.description().has(Trait.ONLY_INSERTS)) {
+            return new BatchExecutor(this, runner).run(sql, count, items);
+        }
+        if (!loop.description().has(Trait.WRITES_PLAINLY)) {
+            return Optional.empty();
+        }
+        SqlWork<T> withReads = database.keySpace().isOfThisProcess()
+                ? items
+                : h2 -> state().batchReads().run(() -> items.run(h2));
+        return new BatchExecutor(this, runner).run(sql, count, withReads);
     }
 
     @Override

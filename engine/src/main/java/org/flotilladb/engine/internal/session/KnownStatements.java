@@ -15,18 +15,20 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null, null);
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null, null, null);
 
     /**
      * @param reads how earlier executions have read; null unless the statement is a query
      * @param results null unless the statement only reads
      * @param values null for an operation without a text
+     * @param shortcuts null if the statement has none
      */
     record Known(
             StatementDescription description,
             NewestReadExecutor.ReadHistory reads,
             LargeResults results,
-            EarlyValues values) {}
+            EarlyValues values,
+            WriteShortcuts shortcuts) {}
 
     private final JdbcConnection h2;
     private final SessionLocal session;
@@ -74,7 +76,8 @@ final class KnownStatements {
                 description,
                 isQuery ? new NewestReadExecutor.ReadHistory() : null,
                 description.onlyReads() ? new LargeResults() : null,
-                new EarlyValues());
+                new EarlyValues(),
+                WriteShortcuts.of(description));
         // The analyzer may have extended the search path and restored it.
         sessionId = session.getModificationId();
         lastSql = sql;

@@ -136,6 +136,11 @@ final class MirrorConnection {
         }
     }
 
+    /** Returns null if the statement can take none. Triggers and functions might notice a second run. */
+    WriteShortcuts shortcuts(KnownStatements.Known statement) {
+        return statement.shortcuts() == null || mirror.hasUserCode() ? null : statement.shortcuts();
+    }
+
     void statementEnded() {
         inTransaction = mirror.closedByH2() ? inTransaction : isTransactionOpen();
     }

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
+import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
@@ -40,6 +41,9 @@ final class StatementLoop<T> {
     private DdlRoute route;
 
     private int failures;
+
+    /** Whether a shortcut has failed. */
+    private boolean isUnconfirmed;
 
     StatementLoop(
             MirrorConnection connection, StatementRunner runner, String sql, SqlWork<T> work, boolean onlyPrepares) {
@@ -94,6 +98,9 @@ final class StatementLoop<T> {
 
         private DdlGate.Pass pass;
 
+        /** Null if the attempt takes none. */
+        private WriteShortcuts shortcuts;
+
         Attempt(boolean single, SessionState state) {
             this.single = single;
             this.state = state;
@@ -146,6 +153,12 @@ final class StatementLoop<T> {
                 if (early != null) {
                     early.request(mirror().sequences(), runner.batchItems());
                 }
+                if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch()) {
+                    attempt.shortcuts = connection.shortcuts(known);
+                }
+                if (attempt.shortcuts != null) {
+                    attempt.shortcuts.allow(state(), h2());
+                }
                 enterNewestMirror(attempt);
                 known = described();
                 if (early != null && known.values() != early) {
@@ -155,15 +168,21 @@ final class StatementLoop<T> {
                     return runAtTimestamp(known, attempt, refusal);
                 }
             } catch (SQLException e) {
-                prepareNextAttempt(e, attempt);
+                if (!runsWithoutShortcuts(e, attempt)) {
+                    prepareNextAttempt(e, attempt);
+                }
             } catch (KeySpaceException e) {
-                throw surfaced(SqlErrorConverter.convert(e).getSQLException(), attempt);
+                SQLException converted = SqlErrorConverter.convert(e).getSQLException();
+                if (!runsWithoutShortcuts(converted, attempt)) {
+                    throw surfaced(converted, attempt);
+                }
             } catch (DbException e) {
                 throw surfaced(e.getSQLException(), attempt);
             } catch (OutOfMemoryError e) {
                 throw surfaced(DbException.convert(e).getSQLException(), attempt);
             } finally {
                 state().checks().forget();
+                state().attemptEnds();
                 state().dropPrepared();
                 state().pass().passes(null, null);
                 connection.statementEnded();
@@ -195,6 +214,7 @@ final class StatementLoop<T> {
             ReadExplanations.begin(refusal);
         }
         T result = runner.run(sql, known, work, attempt.single && failures == 0);
+        attempt.state.confirm();
         attempt.state.statementEnds(h2(), true);
         connection.namedStatements().ran(sql, description);
         if (attempt.pass.defines() && mirror().closedByH2()) {
@@ -225,6 +245,45 @@ final class StatementLoop<T> {
             attempt.pass = enterGate();
             entered = mirror();
             connection.statementBegins();
+        }
+    }
+
+    /** Returns whether an error may be due to a shortcut, and then prepares an attempt without any. */
+    private boolean runsWithoutShortcuts(SQLException e, Attempt attempt) throws SQLException {
+        if (attempt.shortcuts == null || mirror().closedByH2() || attempt.hasCommitted()) {
+            return false;
+        }
+        SessionState state = state();
+        state.statementEnds(h2(), false);
+        if (!isDueToShortcut(e)) {
+            return false;
+        }
+        isUnconfirmed = true;
+        attempt.shortcuts.failed();
+        state.given().takeBack();
+        state.locks().contended();
+        if (attempt.first) {
+            state.startOver(h2());
+        }
+        return true;
+    }
+
+    /** H2 may have found an error in rows, or in a catalog, that were outdated. */
+    private boolean isDueToShortcut(SQLException e) throws SQLException {
+        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        if (kind != null || SqlSession.endsTransaction(e) || SqlErrorConverter.isOutOfMemory(e)) {
+            return kind == KeySpaceException.Kind.UNCONFIRMED;
+        }
+        try {
+            state().confirm();
+            return state().locks().hasUnlockedRows();
+        } catch (KeySpaceException failure) {
+            if (failure.kind() != KeySpaceException.Kind.UNCONFIRMED) {
+                throw SqlErrorConverter.convert(failure).getSQLException();
+            }
+            return true;
+        } catch (DbException cancelled) {
+            throw cancelled.getSQLException();
         }
     }
 

@@ -20,6 +20,7 @@ import org.flotilladb.engine.internal.statement.StatementText;
 import org.flotilladb.engine.internal.table.InsertChecks;
 import org.flotilladb.engine.internal.table.KeyLocks;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Constants;
 import org.h2.engine.SessionLocal;
 
@@ -59,6 +60,10 @@ final class StatementRunner {
         batchItems = items;
     }
 
+    boolean runsBatch() {
+        return batch != Batch.NONE;
+    }
+
     int batchItems() {
         return batchItems;
     }
@@ -85,6 +90,12 @@ final class StatementRunner {
     <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
         StatementDescription statement = known.description();
         RunningCommand.forgetResults(statement.tables());
+        if (batch != Batch.NONE && statement.has(Trait.WRITES_PLAINLY)) {
+            if (connection.shortcuts(known) == null) {
+                throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "the items must run one by one");
+            }
+            connection.state().locks().group(KeyLocks.Grouping.BATCH);
+        }
         if (batch != Batch.NONE) {
             connection.state().checks().allow(InsertChecks.Scope.BATCH, batch == Batch.AS_TRANSACTION);
         } else if (statement.has(Trait.ONLY_INSERTS)) {

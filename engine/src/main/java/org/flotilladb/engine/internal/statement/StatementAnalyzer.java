@@ -167,6 +167,9 @@ public final class StatementAnalyzer {
 
     private void query(Prepared query) {
         set(
+                Trait.LOCKS_PLAINLY,
+                traits.contains(Trait.LOCKS_ROWS) && parts.queries == 1 && parts.filters == 1 && !parts.generatesRows);
+        set(
                 Trait.LOCKS_TABLE,
                 query instanceof Select select
                         && select.getForUpdate() == ForUpdate.DEFAULT

@@ -49,6 +49,8 @@ public record StatementDescription(
     public enum Trait {
         /** FOR UPDATE, also in a subquery. */
         LOCKS_ROWS,
+        /** A query with FOR UPDATE that reads only the rows of one table. */
+        LOCKS_PLAINLY,
         /** It locks all rows of one table and does nothing else, as migration tools do. */
         LOCKS_TABLE,
         /** It changes data within a query, which H2 does not undo after an error. */

@@ -339,6 +339,13 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
             if (end != null && Arrays.compareUnsigned(start, end) >= 0) {
                 return new RowIndex.OneRow(null);
             }
+            BatchReads batch = regionTable.state(session).batchReads();
+            if (batch.isOn() && isOneEntry(session, first, start, end)) {
+                return new RowIndex.OneRow(rowInBatch(session, start, batch));
+            }
+            if (batch.collects()) {
+                return new RowIndex.OneRow(null);
+            }
             boolean aggregates = search.filter() != null
                     && search.filter().getSelect().isGroupQuery()
                     && search.distinctColumns() == 0;
@@ -354,6 +361,39 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e);
         }
+    }
+
+    /** Returns whether a range can contain no other key than its start. */
+    private boolean isOneEntry(SessionLocal session, SearchRow first, byte[] start, byte[] end) {
+        boolean isOne = first != null && uniqueColumnColumn > 0 && !hasDuplicates();
+        for (int i = 0; isOne && i < uniqueColumnColumn; i++) {
+            isOne = first.getValue(columnIds[i]) != null;
+        }
+        try {
+            return isOne
+                    && unique(first)
+                    && Arrays.equals(start, entryKey(session, first))
+                    && Arrays.equals(end, KeyBytes.after(start));
+        } catch (NoBoundException | DbException e) {
+            return false;
+        }
+    }
+
+    private Row rowInBatch(SessionLocal session, byte[] key, BatchReads batch) {
+        KeyTransaction transaction = regionTable.transaction(session);
+        if (batch.collects()) {
+            batch.addEntry(transaction, key, regionTable.rowsPrefix());
+            return null;
+        }
+        long mark = regionTable.readsUpTo(session, transaction);
+        byte[] value = transaction.getAll(List.of(key), mark).get(0);
+        if (value == null) {
+            return null;
+        }
+        EntryCursor source = new EntryCursor(session, this, null, mark, Search.plain(false, 1));
+        EntryRow row = source.rowOf(key, value);
+        source.readRows(List.of(row));
+        return row.stored;
     }
 
     /** Returns null unless a program can compute the groups from the entries. */

@@ -25,6 +25,17 @@ public final class KeyLocks {
     /** H2 collects the rows of an UPDATE or DELETE on the heap. The write buffer may need another third of it. */
     private static final long MAX_COLLECTED_BYTES = Runtime.getRuntime().maxMemory() / 5 * 2;
 
+    private static final int GROUP_KEYS = 1024;
+
+    /** Which rows are locked together after they were read. */
+    public enum Grouping {
+        NONE,
+        /** Those of a statement, except the first one. Most statements have no other, and should wait for its lock. */
+        STATEMENT,
+        /** All rows of a batch, which calls {@link #lockGroup} at its end. */
+        BATCH
+    }
+
     private final SessionTransaction state;
     private final Consumer<SessionLocal> wrote;
     private final List<TableLock> tables = new ArrayList<>();
@@ -47,6 +58,13 @@ public final class KeyLocks {
     private boolean isReading;
     /** The row that was locked with its read, or null. */
     private Row lockedRow;
+
+    private Grouping grouping = Grouping.NONE;
+
+    /** The keys of the rows that still need their locks. */
+    private final List<byte[]> group = new ArrayList<>();
+
+    private KeyTransaction groupTransaction;
 
     /** @param wrote called after a lock, which belongs to the writes that a savepoint undoes */
     KeyLocks(SessionTransaction state, Consumer<SessionLocal> wrote) {
@@ -74,7 +92,7 @@ public final class KeyLocks {
      *     again after a conflict, because its other reads would be older than the locked row
      */
     public void statementBegins(boolean byKey, boolean readsOnlyItsRows) {
-        writesByKey = byKey;
+        writesByKey = byKey && grouping != Grouping.BATCH;
         isReading = false;
         lockedRow = null;
         writtenRows = 0;
@@ -131,6 +149,45 @@ public final class KeyLocks {
         return needs;
     }
 
+    /** Sets the grouping for the next statement, which must be able to run again. */
+    public void group(Grouping next) {
+        grouping = next;
+        group.clear();
+        groupTransaction = null;
+    }
+
+    /** Returns false if the caller must lock the row now. */
+    boolean locksLater(KeyTransaction tx, byte[] key) {
+        if (grouping == Grouping.NONE || newerRowFound || (grouping == Grouping.STATEMENT && writtenRows <= 1)) {
+            return false;
+        }
+        groupTransaction = tx;
+        group.add(key);
+        if (group.size() == GROUP_KEYS) {
+            lockGroup();
+        }
+        return true;
+    }
+
+    /** Returns whether the statement has used rows that it has not locked yet. */
+    public boolean hasUnlockedRows() {
+        return !group.isEmpty();
+    }
+
+    /** Throws UNCONFIRMED if another transaction has locked or changed one of these rows. */
+    public void lockGroup() {
+        if (hasUnlockedRows()) {
+            groupTransaction.lockUnchanged(List.copyOf(group));
+            group.clear();
+        }
+    }
+
+    void changeEnds() {
+        if (grouping == Grouping.STATEMENT) {
+            lockGroup();
+        }
+    }
+
     private void collect(SessionLocal session, Row row) {
         collectedBytes += row.getMemory();
         if (collectedBytes > MAX_COLLECTED_BYTES && !isForUpdate(session)) {
@@ -152,6 +209,7 @@ public final class KeyLocks {
 
     /** Called when the statement takes a new timestamp. Its reads are then as new as its locks. */
     void readingBegins() {
+        lockGroup();
         // The second call comes from the statement of a trigger.
         writesByKey &= !isReading;
         isReading = true;
@@ -187,6 +245,8 @@ public final class KeyLocks {
         if (!state.locksNewKeys() || tx.buffers(key)) {
             return entry(tx, key);
         }
+        // Other writers of these rows lock them before their index entries, too.
+        lockGroup();
         KeyTransaction.NewKeys found = tx.lockNew(List.of(key), rowWaitMs);
         newerRowFound |= found.foundNewer();
         return found.existing().get(key);

@@ -269,6 +269,9 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     /** @param timeoutMillis -1: the timeout of the session; -2: skip the row if it is locked */
     @Override
     public Row lockRow(SessionLocal session, Row row, int timeoutMillis) {
+        if (state(session).batchReads().collects()) {
+            return null;
+        }
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
@@ -277,6 +280,9 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             }
             if (KeyLocks.locksRows(session)) {
                 state(session).reliesOnRows(session, this);
+                if (state(session).locks().locksLater(transaction, key)) {
+                    return asWritten(session, row);
+                }
             }
             int waitMs = timeoutMillis == -1 ? state(session).locks().rowWaitMs() : timeoutMillis;
             byte[] value = transaction.lock(key, waitMs == -2 ? 0 : waitMs);
@@ -345,6 +351,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         RunningCommand running = physicalId != 0 && type != Trigger.SELECT ? RunningCommand.of(session) : null;
         if (running != null && !beforeAction) {
             running.changeEnds(this);
+            state(session).changeEnds();
         } else if (running != null) {
             // The statement takes its timestamp before its triggers run, and sees what they write.
             transaction(session);

@@ -254,13 +254,21 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     private Cursor findRange(SessionLocal session, Long from, Long to, Search search) {
         KeyTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
-        if (from != null && from.equals(to)) {
-            Row locked = regionTable.state(session).locks().lockWithRead(session, regionTable, from);
+        SessionState state = regionTable.state(session);
+        boolean isOneRow = from != null && from.equals(to);
+        if (state.batchReads().collects()) {
+            if (isOneRow) {
+                state.batchReads().addRow(transaction, regionTable.rowKey(from));
+            }
+            return new OneRow(null);
+        }
+        if (isOneRow) {
+            Row locked = state.locks().lockWithRead(session, regionTable, from);
             if (locked != null) {
                 return new OneRow(locked);
             }
             byte[] value = mark < 0
-                    ? regionTable.state(session).checks().get(transaction, regionTable.rowKey(from))
+                    ? state.checks().get(transaction, regionTable.rowKey(from))
                     : transaction
                             .getAll(List.of(regionTable.rowKey(from)), mark)
                             .get(0);

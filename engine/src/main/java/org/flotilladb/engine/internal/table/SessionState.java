@@ -4,8 +4,10 @@ import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
@@ -15,6 +17,7 @@ public final class SessionState extends SessionTransaction {
     private final SessionMirror mirror;
     private final KeyLocks locks = new KeyLocks(this, this::wrote);
     private final InsertChecks checks;
+    private final BatchReads batchReads = new BatchReads();
     private final TakenSequenceValues given;
 
     SessionState(SessionMirror mirror, MirrorVersion catalog, SavepointPositions marks, TableNumbers numbers) {
@@ -37,6 +40,28 @@ public final class SessionState extends SessionTransaction {
     /** Returns the postponed checks of inserted rows. */
     public InsertChecks checks() {
         return checks;
+    }
+
+    public BatchReads batchReads() {
+        return batchReads;
+    }
+
+    /** Called after the last row of a change, while H2 can still undo it. The commit confirms a single statement. */
+    void changeEnds() {
+        try {
+            locks.changeEnds();
+            if (!isSingle()) {
+                confirm();
+            }
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
+    }
+
+    @Override
+    public void attemptEnds() {
+        super.attemptEnds();
+        locks.group(KeyLocks.Grouping.NONE);
     }
 
     /** Called before each statement. Its reads see everything that is committed now. */

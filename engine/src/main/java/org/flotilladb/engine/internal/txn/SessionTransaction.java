@@ -53,6 +53,15 @@ public abstract class SessionTransaction {
         EACH_STATEMENT
     }
 
+    /** When a statement takes its timestamp. */
+    public enum Timestamp {
+        AT_BEGIN,
+        /** With its first read, lock or commit. */
+        AT_ACCESS,
+        /** With its first lock or its commit. */
+        LATE
+    }
+
     /** How the objects of the mirror fit the catalog after a commit. */
     private enum MirrorFit {
         FITS,
@@ -102,6 +111,11 @@ public abstract class SessionTransaction {
     private @Nullable Command lastCommand;
 
     private long commits;
+
+    private Timestamp nextTimestamp = Timestamp.AT_BEGIN;
+
+    /** The transaction in which the statement has deferred its timestamp, also after its end. */
+    private @Nullable KeyTransaction deferred;
 
     protected SessionTransaction(MirrorVersion catalogVersion, SavepointPositions marks, TableNumbers tableNumbers) {
         this.catalogVersion = catalogVersion;
@@ -215,7 +229,51 @@ public abstract class SessionTransaction {
         if (isPrepared()) {
             schema.timestampFollows();
             keys().beginStatement();
-            keys().start();
+            start(keys());
+        }
+    }
+
+    /** Sets when the next statement takes its timestamp. {@link #confirm} and {@link #attemptEnds} must follow. */
+    public void takeTimestamp(Timestamp when) {
+        nextTimestamp = when;
+    }
+
+    private void start(KeyTransaction tx) {
+        Timestamp when = nextTimestamp;
+        nextTimestamp = Timestamp.AT_BEGIN;
+        if (when != Timestamp.AT_BEGIN) {
+            // Also if the call is cancelled.
+            deferred = tx;
+            tx.deferTimestamp(when == Timestamp.LATE);
+        }
+        tx.start();
+    }
+
+    /** Takes the timestamp of the statement if it is still missing. Throws UNCONFIRMED if the statement must run again. */
+    public void confirm() {
+        if (deferred != null) {
+            deferred.confirm();
+        }
+    }
+
+    /** Whether the transaction ends with its statement. */
+    protected boolean isSingle() {
+        return single;
+    }
+
+    /** Called after each attempt to run a statement. */
+    public void attemptEnds() {
+        if (deferred != null && deferred.dropUnconfirmed()) {
+            schema.writesUndone();
+        }
+        deferred = null;
+        nextTimestamp = Timestamp.AT_BEGIN;
+    }
+
+    /** Ends a transaction whose only statement was undone, so that it can run on a newer mirror. H2 keeps its savepoints. */
+    public void startOver(SessionLocal session) {
+        if (inTransaction()) {
+            end(session, false);
         }
     }
 
@@ -307,13 +365,14 @@ public abstract class SessionTransaction {
         }
         boolean takesTimestamp = isFirst || reads == Reads.EACH_STATEMENT;
         if (!hasTimestamp) {
+            confirm();
             if (takesTimestamp) {
                 schema.timestampFollows();
             }
             tx.beginStatement();
         }
         if (takesTimestamp && catalog == null) {
-            tx.start();
+            start(tx);
             schema.statementReads(tx);
         }
     }
@@ -556,7 +615,7 @@ public abstract class SessionTransaction {
             }
             committed = commit;
         } catch (KeySpaceException e) {
-            if (e.kind() == KeySpaceException.Kind.CONFLICT) {
+            if (e.kind() == KeySpaceException.Kind.CONFLICT || e.kind() == KeySpaceException.Kind.UNCONFIRMED) {
                 commits = before;
             }
             session.rollback();

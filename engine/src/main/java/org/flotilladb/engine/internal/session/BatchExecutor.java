@@ -5,14 +5,16 @@ import java.sql.Savepoint;
 import java.util.Optional;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.session.StatementRunner.Batch;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 
 /**
  * Runs the items of a batch as one statement. If one of them fails, it undoes all, and the driver runs them one by one.
  * Used by the thread of the session.
  */
-final class BatchInsertExecutor {
+final class BatchExecutor {
     private final FlotillaSession session;
     private final StatementRunner runner;
     /** Whether an item may have run. */
@@ -20,7 +22,7 @@ final class BatchInsertExecutor {
 
     private long commits;
 
-    BatchInsertExecutor(FlotillaSession session, StatementRunner runner) {
+    BatchExecutor(FlotillaSession session, StatementRunner runner) {
         this.session = session;
         this.runner = runner;
     }
@@ -31,6 +33,7 @@ final class BatchInsertExecutor {
             commits = session.state().commits();
             T result = items.run(h2);
             session.state().checks().runPostponedOfBatch(session.h2Session());
+            session.state().locks().lockGroup();
             return result;
         };
         runner.setBatch(session.getAutoCommit() ? Batch.AS_TRANSACTION : Batch.IN_TRANSACTION, count);
@@ -49,6 +52,9 @@ final class BatchInsertExecutor {
      *     attempt would wait again for the same lock
      */
     private boolean isFinal(SQLException e, boolean isPart) {
+        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.UNCONFIRMED) {
+            return false;
+        }
         boolean conflict =
                 String.valueOf(e.getSQLState()).startsWith("40") || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1;
         return (conflict ? isPart : SqlSession.endsTransaction(e))

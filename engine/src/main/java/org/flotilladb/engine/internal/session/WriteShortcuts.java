@@ -1,0 +1,62 @@
+package org.flotilladb.engine.internal.session;
+
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
+import org.flotilladb.engine.internal.table.KeyLocks.Grouping;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.internal.txn.SessionTransaction.Timestamp;
+import org.h2.engine.SessionLocal;
+
+/**
+ * Decides for one text whether it takes its timestamp late and locks its rows in groups. Both save requests, but may find
+ * that the statement must run again. Used by the thread of the session.
+ */
+final class WriteShortcuts {
+    /** After a failure, so many executions do not rely on rows that others may change. */
+    private static final int PAUSE_EXECUTIONS = 8;
+
+    private final StatementDescription statement;
+    private int pause;
+
+    private WriteShortcuts(StatementDescription statement) {
+        this.statement = statement;
+    }
+
+    /** Returns null unless the statement writes or locks one table, and a second run could not be noticed. */
+    static WriteShortcuts of(StatementDescription statement) {
+        boolean isPlain = statement.has(Trait.WRITES_PLAINLY)
+                || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
+                || statement.has(Trait.LOCKS_PLAINLY);
+        boolean isRepeatable = isPlain
+                && !statement.has(Trait.HAS_EFFECTS)
+                && !statement.has(Trait.CALLS_ADMIN_FUNCTION)
+                && !statement.has(Trait.EXPLAINS_EXECUTION)
+                && (statement.sequences() == null || statement.kind() == Kind.INSERT)
+                && !statement.tables().isEmpty()
+                && statement.tables().stream().allMatch(KeySpaceTable.class::isInstance);
+        return isRepeatable ? new WriteShortcuts(statement) : null;
+    }
+
+    /** Prepares an execution that is not part of a batch. */
+    void allow(SessionState state, SessionLocal session) {
+        boolean reliesOnRows = nextReliesOnRows();
+        if (statement.kind() != Kind.QUERY || !session.isLazyQueryExecution()) {
+            state.takeTimestamp(reliesOnRows ? Timestamp.LATE : Timestamp.AT_ACCESS);
+        }
+        if (reliesOnRows && statement.has(Trait.WRITES_PLAINLY)) {
+            state.locks().group(Grouping.STATEMENT);
+        }
+    }
+
+    private boolean nextReliesOnRows() {
+        boolean relies = pause == 0;
+        pause = Math.max(0, pause - 1);
+        return relies;
+    }
+
+    void failed() {
+        pause = PAUSE_EXECUTIONS;
+    }
+}

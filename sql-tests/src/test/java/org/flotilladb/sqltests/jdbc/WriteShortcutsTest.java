@@ -1,0 +1,199 @@
+package org.flotilladb.sqltests.jdbc;
+
+import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.nio.file.Path;
+import java.sql.BatchUpdateException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Late timestamps and locks in groups save requests, and change no result. */
+@Timeout(300)
+class WriteShortcutsTest {
+    private static final String ALL = "SELECT * FROM t ORDER BY id";
+
+    private static RemoteDatabase database;
+    private static Connection other;
+
+    @BeforeAll
+    static void open(@TempDir Path folder) throws Exception {
+        database = new RemoteDatabase(folder);
+        other = database.connectApart();
+    }
+
+    @AfterAll
+    static void close() throws SQLException {
+        other.close();
+        database.close();
+    }
+
+    @BeforeEach
+    void load() throws SQLException {
+        other.setAutoCommit(true);
+        database.assertSame(
+                "SET AUTOCOMMIT ON",
+                "DROP TABLE IF EXISTS child, log, t",
+                "CREATE TABLE t (id INT PRIMARY KEY, n INT CHECK (n >= 0), u INT UNIQUE)",
+                "CREATE TABLE log (n INT)",
+                "INSERT INTO t SELECT x, 0, x FROM SYSTEM_RANGE(1, 60)");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', textBlock = """
+            ON; INSERT INTO log VALUES 1; 1
+            ON; UPDATE t SET n = n + 1 WHERE id = 7; 2
+            ON; UPDATE t SET n = n + 1 WHERE u = 7; 2
+            OFF; UPDATE t SET n = n + 1 WHERE u = 7; 3
+            OFF; SELECT n FROM t WHERE id = 7 FOR UPDATE; 3
+            OFF; UPDATE t SET n = n + 1 WHERE id <= 30; 4
+            """)
+    void transactionNeedsFewRequests(String autocommit, String sql, long requests) throws SQLException {
+        database.assertSame("SET AUTOCOMMIT " + autocommit);
+        assertEquals(requests, database.requests(() -> {
+            database.assertSame(sql);
+            commit();
+        }));
+    }
+
+    /** A timestamp, the index entries, the rows, their locks and the commit. */
+    @ParameterizedTest
+    @CsvSource({"id = ?, 4", "id = ? AND n >= 0, 4", "u = ?, 5"})
+    void batchOfUpdatesReadsAndLocksItsRowsTogether(String condition, long requests) throws SQLException {
+        int[] keys = IntStream.rangeClosed(1, 60).toArray();
+        try (PreparedStatement update =
+                database.flotilla.prepareStatement("UPDATE t SET n = n + 1 WHERE " + condition)) {
+            assertEquals(requests, database.requests(() -> batch(update, keys)));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE t SET n = n + 1 WHERE id = ?",
+                "UPDATE t SET n = n + 1 WHERE id IN (?, 9, 11)",
+                "UPDATE t SET n = n + 1 WHERE u <= ?",
+                "UPDATE t SET u = u + 97 WHERE u = ?",
+                "UPDATE t SET u = 200 WHERE u = ?",
+                "UPDATE t SET id = id + 97 WHERE id = ?",
+                "UPDATE t SET n = 4 - id WHERE id = ?",
+                "DELETE FROM t WHERE u = ?"
+            })
+    void batchHasTheCountsErrorsAndRowsOfH2(String sql) throws SQLException {
+        database.assertSame(
+                "CREATE TABLE child (p INT REFERENCES t ON DELETE CASCADE ON UPDATE CASCADE)",
+                "INSERT INTO child VALUES 1, 3, 3, 8");
+        int[] keys = {3, 1, 3, 100, 5, 2, 999};
+        for (String autocommit : List.of("OFF", "ON")) {
+            database.assertSame("SET AUTOCOMMIT " + autocommit);
+            assertEquals(batch(database.h2, sql, keys), batch(database.flotilla, sql, keys));
+            database.assertSame(ALL, "SELECT * FROM child ORDER BY 1", "ROLLBACK");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyTheItemWithALockedRowTimesOut(boolean autocommit) throws SQLException {
+        other.setAutoCommit(false);
+        rows(other, "SELECT * FROM t WHERE id = 2 FOR UPDATE");
+        try (Connection impatient = database.connect(";LOCK_TIMEOUT=1")) {
+            impatient.setAutoCommit(autocommit);
+            assertEquals("HYT00 [1, -3, 1]", batch(impatient, "UPDATE t SET n = n + 1 WHERE id = ?", 1, 2, 3));
+            assertEquals(
+                    "HYT00",
+                    assertThrows(SQLException.class, () -> rows(impatient, "UPDATE t SET n = 9"))
+                            .getSQLState());
+            assertEquals(List.of("1", "0", "1"), rows(impatient, "SELECT n FROM t WHERE id <= 3"));
+        }
+    }
+
+    @Test
+    void statementWithManyRowsHoldsAllTheirLocks() throws SQLException {
+        database.assertSame("SET AUTOCOMMIT OFF", "UPDATE t SET n = 1 WHERE id < 60");
+        assertEquals(List.of("60"), rows(other, "SELECT id FROM t FOR UPDATE SKIP LOCKED"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void writeUsesTheCatalogThatAnotherProcessHasJustChanged(boolean autocommit) throws SQLException {
+        database.flotilla.setAutoCommit(autocommit);
+        writeAndCommit("INSERT INTO t VALUES (100, 0, 100)");
+        rows(other, "ALTER TABLE t ADD CONSTRAINT small CHECK (n < 5)");
+        assertEquals(
+                "23513",
+                assertThrows(SQLException.class, () -> writeAndCommit("UPDATE t SET n = 7 WHERE id = 1"))
+                        .getSQLState());
+        writeAndCommit("UPDATE t SET n = 1 WHERE id = 1");
+        rows(other, "ALTER TABLE t DROP CONSTRAINT small");
+        writeAndCommit("INSERT INTO t VALUES (101, 7, 101)");
+        rows(other, "CREATE INDEX by_n ON t (n)");
+        writeAndCommit("UPDATE t SET n = 7 WHERE u = 2");
+        assertEquals(List.of("2", "101"), rows(other, "SELECT id FROM t USE INDEX (by_n) WHERE n = 7"));
+    }
+
+    @Test
+    void transactionKeepsItsWritesAndSavepointsWhenAStatementRunsAgain() throws SQLException {
+        database.flotilla.setAutoCommit(false);
+        rows(database.flotilla, "UPDATE t SET n = n + 1 WHERE id = 1");
+        Savepoint savepoint = database.flotilla.setSavepoint();
+        rows(other, "CREATE TABLE child (p INT)");
+        rows(database.flotilla, "INSERT INTO log VALUES 1");
+        assertEquals(List.of("1"), rows(database.flotilla, "SELECT COUNT(*) FROM log"));
+        database.flotilla.rollback(savepoint);
+        writeAndCommit("INSERT INTO log VALUES 2");
+        assertEquals(List.of("1|2"), rows(other, "SELECT t.n, log.n FROM t, log WHERE id = 1"));
+    }
+
+    @Test
+    void insertThatRunsAgainLeavesNoGapInItsKeys() throws SQLException {
+        rows(other, "CREATE TABLE child (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n INT)");
+        for (int i = 0; i < 2; i++) {
+            writeAndCommit("INSERT INTO child (n) VALUES 0");
+            writeAndCommit("INSERT INTO child (n) VALUES 0");
+            rows(other, "COMMENT ON TABLE log IS '" + i + "'");
+        }
+        assertEquals(List.of("1", "2", "3", "4"), rows(other, "SELECT id FROM child"));
+    }
+
+    private static void writeAndCommit(String sql) throws SQLException {
+        assertEquals(List.of("1"), rows(database.flotilla, sql));
+        commit();
+    }
+
+    private static void commit() throws SQLException {
+        if (!database.flotilla.getAutoCommit()) {
+            database.flotilla.commit();
+        }
+    }
+
+    private static String batch(Connection connection, String sql, int... keys) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            return batch(statement, keys);
+        } catch (BatchUpdateException e) {
+            return e.getSQLState() + " " + Arrays.toString(e.getUpdateCounts());
+        }
+    }
+
+    private static String batch(PreparedStatement statement, int... keys) throws SQLException {
+        for (int key : keys) {
+            statement.setInt(1, key);
+            statement.addBatch();
+        }
+        return Arrays.toString(statement.executeBatch());
+    }
+}
