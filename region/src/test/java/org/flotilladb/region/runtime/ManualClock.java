@@ -2,10 +2,17 @@ package org.flotilladb.region.runtime;
 
 /** A clock that only the test advances. Wall time follows the monotonic time. */
 public final class ManualClock implements Clock {
+    private long readings;
     private volatile long nowNs = 77;
+
+    /** How often the monotonic clock was read. Exact only with one thread. */
+    public long readings() {
+        return readings;
+    }
 
     @Override
     public long nanoTime() {
+        readings++;
         return nowNs;
     }
 

@@ -26,7 +26,12 @@ import java.util.stream.Stream;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.Context;
+import org.flotilladb.proto.Deadlock;
+import org.flotilladb.proto.GetRequest;
 import org.flotilladb.proto.LockKeysRequest;
+import org.flotilladb.proto.LockWait;
+import org.flotilladb.proto.LockWaitsRequest;
+import org.flotilladb.proto.LockWaitsResponse;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.Peer;
@@ -89,6 +94,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A leader's peer and concurrent local readers: events between any two steps of a read, a commit or a split. */
 class RegionPeerTest {
     private static final long MS = 1_000_000L;
+    private static final long HOUR_MS = 3_600_000;
     private static final GroupSettings SETTINGS = GroupSettings.DEFAULT;
     private static final long SEED = Long.getLong("flotilla.seed", 20261218L);
     /** The number of transactions in the test with concurrent readers. */
@@ -315,7 +321,8 @@ class RegionPeerTest {
         final LogStore logs = new MemoryLogStore();
         final StoreCounters counters = new StoreCounters();
         final ReadStates readStates = new ReadStates();
-        final WaitForGraph lockWaits = new WaitForGraph(waits -> {}, counters, FailPoints.OFF, 0);
+        final List<LockWaitsRequest.Builder> reports = new ArrayList<>();
+        final WaitForGraph lockWaits = new WaitForGraph(reports::add, counters, FailPoints.OFF, 0);
         final ReplicaHealth health = new ReplicaHealth(
                 StoreSettings.of(1, List.of("s101"), SETTINGS, false), clock, null, null, logs, data, counters);
         LongConsumer asksForTimestamp;
@@ -541,18 +548,47 @@ class RegionPeerTest {
                         .setPrimary(mutation.getKey())
                         .setStartTs(startTs)
                         .setOnePhase(onePhase)
+                        .setWaitMs(HOUR_MS)
                         .addMutations(mutation)));
     }
 
     private List<RegionResponse> lock(long startTs) {
+        return lock(startTs, KEY, HOUR_MS);
+    }
+
+    private List<RegionResponse> lock(long startTs, byte[] key, long waitMs) {
         return handle(RegionRequest.newBuilder()
                 .setLockKeys(LockKeysRequest.newBuilder()
-                        .addKeys(ByteString.copyFrom(KEY))
+                        .addKeys(ByteString.copyFrom(key))
                         .setPrimary(ByteString.copyFrom(KEY))
                         .setStartTs(startTs)
                         .setForUpdateTs(startTs)
-                        .setTtlMs(3_600_000)
-                        .setWaitMs(3_600_000)));
+                        .setTtlMs(HOUR_MS)
+                        .setWaitMs(waitMs)));
+    }
+
+    private void unlock(long startTs) {
+        handle(RegionRequest.newBuilder()
+                .setUnlockKeys(UnlockKeysRequest.newBuilder().setStartTs(startTs)));
+    }
+
+    private void rollBack(long startTs) {
+        handle(RegionRequest.newBuilder()
+                .setRollback(RollbackRequest.newBuilder()
+                        .addKeys(ByteString.copyFrom(KEY))
+                        .setStartTs(startTs)));
+        settle();
+    }
+
+    private void tickWaiters() {
+        tick();
+        peer.tick(leases.nowNs());
+        settle();
+    }
+
+    private static void assertGranted(List<RegionResponse> answers) {
+        assertEquals(1, answers.size());
+        assertTrue(answers.get(0).getLockKeys().getUnchangedSince() > 0, answers.toString());
     }
 
     private List<RegionResponse> requestSplit() {
@@ -873,21 +909,166 @@ class RegionPeerTest {
     }
 
     @Test
-    void waiterThatWasRolledBackInTheQueueDoesNotGetTheLock() {
+    void waiterThatWasRolledBackPassesTheLockToTheNextOne() {
         serve();
         lock(200);
         lock(210);
         List<RegionResponse> rolledBack = lock(220);
-        handle(RegionRequest.newBuilder()
-                .setRollback(RollbackRequest.newBuilder()
-                        .addKeys(ByteString.copyFrom(KEY))
-                        .setStartTs(220)));
-        settle();
-        for (long holder : new long[] {200, 210}) {
-            handle(RegionRequest.newBuilder()
-                    .setUnlockKeys(UnlockKeysRequest.newBuilder().setStartTs(holder)));
-        }
+        List<RegionResponse> next = lock(230);
+        rollBack(220);
+        unlock(200);
+        unlock(210);
         assertTrue(rolledBack.get(0).getLockKeys().getErrors(0).getAborted().contains("has ended"));
-        assertEquals(0, peer.memoryLocks.size());
+        assertGranted(next);
+    }
+
+    static Stream<Named<Event>> releases() {
+        return Stream.of(
+                Named.of("an unlock", test -> test.unlock(200)),
+                Named.of("a commit", test -> test.write(200)),
+                Named.of("the end of a stored lock", test -> {
+                    test.prewrite(200, false);
+                    test.settle();
+                    test.rollBack(200);
+                }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("releases")
+    void releaseExecutesOnlyTheFirstWaiter(Event release) {
+        assertEquals(new RegionPeerTest().workOf(release, 1), workOf(release, 100));
+    }
+
+    /** Each execution of a command reads the clock. */
+    private long workOf(Event release, int waiters) {
+        serve();
+        lock(200);
+        List<RegionResponse> first = lock(300);
+        LongStream.range(1, waiters).forEach(i -> lock(300 + i));
+        long before = clock.readings();
+        release.happen(this);
+        settle();
+        assertGranted(first);
+        return clock.readings() - before;
+    }
+
+    @Test
+    void waitersKeepTheirOrderAcrossLatchesTicksAndRepeatedRequests() {
+        serve();
+        lock(200);
+        lock(240);
+        List<RegionResponse> replaced = lock(230);
+        write(200);
+        List<RegionResponse> last = lock(210);
+        settle();
+        tickWaiters();
+        List<RegionResponse> repeated = lock(230);
+        assertTrue(replaced.get(0).getLockKeys().getAskedAgain());
+        unlock(240);
+        assertGranted(repeated);
+        assertEquals(List.of(), last);
+        unlock(230);
+        assertGranted(last);
+    }
+
+    @Test
+    void readerBehindLockWaitersContinuesWhenTheLatchIsReleased() {
+        serve();
+        LongStream.of(200, 210, 220).forEach(this::lock);
+        write(200);
+        GetRequest.Builder get = GetRequest.newBuilder().setKey(ByteString.copyFrom(KEY));
+        List<RegionResponse> read = handle(RegionRequest.newBuilder().setGet(get.setReadTs(300)));
+        assertEquals(List.of(), read);
+        settle();
+        assertTrue(read.get(0).getGet().getFound());
+    }
+
+    @Test
+    void waiterBehindASingleStatementGetsTheLockAfterItsCommit() {
+        serve();
+        lock(200);
+        write(210);
+        List<RegionResponse> behind = lock(220);
+        unlock(200);
+        assertEquals(List.of(), behind);
+        settle();
+        assertEquals(1, behind.size());
+        assertEquals(221, behind.get(0).getLockKeys().getNewestCommitTs());
+    }
+
+    @Test
+    void timeoutNamesTheNewHolder() {
+        serve();
+        lock(200);
+        lock(210);
+        List<RegionResponse> impatient = lock(220, KEY, 1);
+        unlock(200);
+        tickWaiters();
+        assertTrue(impatient.get(0).getLockKeys().getTimedOut());
+        assertEquals(210, impatient.get(0).getLockKeys().getHolder().getStartTs());
+    }
+
+    @Test
+    void waiterLearnsOfAStoredLockAfterTheFirstWaiterHasLeft() {
+        serve();
+        lock(200);
+        lock(210);
+        List<RegionResponse> second = lock(220);
+        prewrite(200, false);
+        settle();
+        unlock(210);
+        tickWaiters();
+        tickWaiters();
+        assertEquals(200, second.get(0).getLockKeys().getErrors(0).getLocked().getStartTs());
+    }
+
+    /** 220 holds another key, and waits behind 210 for the lock of 200. */
+    private List<RegionResponse> secondWaiterWithOtherKey() {
+        serve();
+        lock(220, NOT_KNOWN, 0);
+        lock(200);
+        lock(210);
+        return lock(220);
+    }
+
+    @Test
+    void deadlockWithTheNewHolderIsFoundImmediately() {
+        List<RegionResponse> youngest = secondWaiterWithOtherKey();
+        unlock(200);
+        lock(210, NOT_KNOWN, HOUR_MS);
+        assertTrue(youngest.get(0).getLockKeys().getDeadlock());
+    }
+
+    @Test
+    void deadlockThatAReleaseClosesIsFoundImmediately() {
+        List<RegionResponse> youngest = secondWaiterWithOtherKey();
+        lock(210, NOT_KNOWN, HOUR_MS);
+        unlock(200);
+        assertTrue(youngest.get(0).getLockKeys().getDeadlock());
+    }
+
+    @Test
+    void formerHolderClosesNoDeadlock() {
+        List<RegionResponse> youngest = secondWaiterWithOtherKey();
+        unlock(200);
+        assertEquals(List.of(), lock(200, NOT_KNOWN, HOUR_MS));
+        assertEquals(List.of(), youngest);
+    }
+
+    @Test
+    void waitForANewHolderIsANewWaitForThePlacementDriver() {
+        List<RegionResponse> second = secondWaiterWithOtherKey();
+        context.lockWaits.tick();
+        long oldId = context.reports.get(0).getWaits(1).getId();
+        unlock(200);
+        context.lockWaits.receive(LockWaitsResponse.newBuilder()
+                .addDeadlocks(Deadlock.newBuilder().setWaitId(oldId))
+                .build());
+        assertEquals(List.of(), second);
+        tickWaiters();
+        context.lockWaits.tick();
+        LockWait reported = context.reports.get(1).getWaits(0);
+        assertEquals(210, reported.getHolderStartTs());
+        assertTrue(reported.getId() > oldId);
     }
 }

@@ -66,8 +66,8 @@ final class LockCommands {
             Pair version = MvccCommands.newest(peer.commandReader(), key);
             versions.add(version);
             long holder = peer.memoryLocks.holder(key, startTs);
-            // Each release wakes the whole queue, and the check reads all versions since the start of the transaction.
-            // So a command that remains in the queue has it only on arrival, and before it gets the lock.
+            // The check reads all versions since the start of the transaction. So a command that remains in the queue
+            // has it only on arrival, and before it gets the lock.
             boolean waitsAgain = holder != 0 && command.hasWaitedForLock();
             if (!waitsAgain && hasEnded(key, startTs, version)) {
                 // The request is late: no client would release the lock.

@@ -238,7 +238,7 @@ final class PrewriteCommand {
             return false;
         }
         command.exclusive = !LockRecord.isShared(mutation.getKind());
-        peer.waitQueue.parkForLock(holderStartTs, command, startTs, key, lookNs);
+        peer.waitQueue.parkForAnyLock(holderStartTs, command, startTs, key, lookNs);
         return true;
     }
 

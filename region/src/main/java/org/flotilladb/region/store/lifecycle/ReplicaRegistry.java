@@ -515,8 +515,9 @@ public final class ReplicaRegistry implements StoreReplicas {
         incoming.tick();
         outgoing.tick(this);
         health.tick();
-        context.lockWaits().tick();
         active.tick(nowNs, this::touch);
+        // The ticks of the peers have renewed the waits for locks that have changed hands.
+        context.lockWaits().tick();
         StoreSettings settings = resources.settings();
         hibernation.tick(nowNs, peer -> peer.compact(settings.logs().keepAtRest(), settings.members()));
     }

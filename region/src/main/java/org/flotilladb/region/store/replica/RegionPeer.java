@@ -75,7 +75,7 @@ public final class RegionPeer implements RegionLeader {
         this.mergeState = new PeerMergeState(this, store);
         this.safePoint = new PeerSafePoint(this, store.pruner(), store.failPoints());
         this.fences = new PeerFences(this, store.failPoints());
-        this.waitQueue = new LockWaitQueue(this, store.lockWaits(), admission::handle);
+        this.waitQueue = new LockWaitQueue(this, latches, memoryLocks, store.lockWaits(), admission::handle);
         this.reads = new ReplicaReads(this, store);
         this.servingState = new ServingState(this, store);
         this.applier = new EntryApplier(this, store);

@@ -14,20 +14,50 @@ import org.flotilladb.region.store.common.RegionErrors;
 
 /**
  * The commands of one Region that wait for a latch or a lock, in one queue per key. A command is in at most one queue.
- * Used by the loop alone.
+ * A release hands the key to the first command that takes it, and passes over the others that need the same lock
+ * (docs/internals/transactions.md). Used by the loop alone.
  */
 public final class LockWaitQueue {
     private static final int MAX_PARKED = 20_000;
 
+    /** The commands that wait for one key, by their tickets. */
+    private static final class KeyQueue {
+        /** The commands that cannot continue while any other transaction has the exclusive lock. */
+        final TreeMap<Long, PendingCommand> contenders = new TreeMap<>();
+
+        /** The commands that each release executes again, such as reads that wait for a latch. */
+        final TreeMap<Long, PendingCommand> others = new TreeMap<>();
+
+        /** The transaction that all contenders wait for; 0 while only a latch stops them. */
+        long holder;
+
+        long releases;
+        boolean isWaking;
+    }
+
     private final RegionLeader leader;
+    private final KeyLatches latches;
+    private final MemoryLocks locks;
     private final WaitForGraph lockWaits;
     private final Consumer<PendingCommand> resume;
-    private final TreeMap<byte[], ArrayDeque<PendingCommand>> waiting = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], KeyQueue> waiting = new TreeMap<>(Arrays::compareUnsigned);
+
+    /** The waiting lock requests, by the start timestamp of their transaction. */
+    private final TreeMap<Long, List<PendingCommand>> lockRequests = new TreeMap<>();
+
+    private long lastTicket;
     private int count;
 
     /** @param resume executes a command again after its key was released or its time is over */
-    public LockWaitQueue(RegionLeader leader, WaitForGraph lockWaits, Consumer<PendingCommand> resume) {
+    public LockWaitQueue(
+            RegionLeader leader,
+            KeyLatches latches,
+            MemoryLocks locks,
+            WaitForGraph lockWaits,
+            Consumer<PendingCommand> resume) {
         this.leader = leader;
+        this.latches = latches;
+        this.locks = locks;
         this.lockWaits = lockWaits;
         this.resume = resume;
     }
@@ -39,26 +69,43 @@ public final class LockWaitQueue {
     /** Lets a command wait until the key is released, at most until {@code deadlineNs}. */
     public void park(PendingCommand command, byte[] key, long deadlineNs) {
         command.wait = null;
-        add(command, key, deadlineNs);
+        add(command, key, deadlineNs, 0);
     }
 
     /**
-     * Like {@link #park}, for a lock of another transaction. If this closes a deadlock cycle, the youngest transaction
-     * gets an error.
+     * Like {@link #park}, for the exclusive lock of another transaction. If this closes a deadlock cycle, the youngest
+     * transaction gets an error.
      */
     public void parkForLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
-        PendingCommand earlier = command.request.hasLockKeys() ? lockWaits.earlierRequest(startTs, key) : null;
-        boolean replaced = earlier != null && replace(earlier, command, deadlineNs);
-        if (replaced) {
+        PendingCommand earlier = command.request.hasLockKeys() ? earlierRequest(startTs, key) : null;
+        if (earlier != null) {
             // The client has repeated its request, to find out whether the leader still has it. The new request takes
             // the place in the queue.
-            lockWaits.end(earlier);
+            remove(earlier);
+            command.waitKey = key;
+            command.ticket = earlier.ticket;
             command.wait = earlier.wait;
             answerReplaced(earlier);
         }
-        if (replaced || add(command, key, deadlineNs)) {
+        if (add(command, key, deadlineNs, holderStartTs)) {
             lockWaits.begin(this, command, startTs, holderStartTs);
         }
+    }
+
+    /** Like {@link #parkForLock}, if the lock or the request may be a shared one. Each release wakes the command. */
+    public void parkForAnyLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
+        if (add(command, key, deadlineNs, 0)) {
+            lockWaits.begin(this, command, startTs, holderStartTs);
+        }
+    }
+
+    private PendingCommand earlierRequest(long startTs, byte[] key) {
+        for (PendingCommand command : lockRequests.getOrDefault(startTs, List.of())) {
+            if (command.hasWaitedForLock() && Arrays.equals(command.waitKey, key)) {
+                return command;
+            }
+        }
+        return null;
     }
 
     private static void answerReplaced(PendingCommand command) {
@@ -71,127 +118,173 @@ public final class LockWaitQueue {
         return leader;
     }
 
-    /** Returns false, and rejects the command, if too many commands wait. */
-    private boolean add(PendingCommand command, byte[] key, long deadlineNs) {
+    /**
+     * Returns false, and rejects the command, if too many commands wait.
+     *
+     * @param holder the holder of the exclusive lock that the command contends for, or 0
+     */
+    private boolean add(PendingCommand command, byte[] key, long deadlineNs, long holder) {
         if (count >= MAX_PARKED) {
             command.answer.accept(RegionErrors.busy("too many requests wait for locks in Region "
                     + leader.region().getId()));
             return false;
         }
         count++;
-        command.waitKey = key;
+        if (!Arrays.equals(command.waitKey, key)) {
+            command.waitKey = key;
+            command.ticket = ++lastTicket;
+        }
+        KeyQueue queue = waiting.computeIfAbsent(key, k -> new KeyQueue());
         command.waitDeadlineNs = deadlineNs;
-        waiting.computeIfAbsent(key, k -> new ArrayDeque<>()).add(command);
+        command.releasesSeen = queue.releases;
+        if (holder == 0) {
+            queue.others.put(command.ticket, command);
+        } else {
+            queue.contenders.put(command.ticket, command);
+            queue.holder = holder;
+        }
+        if (command.request.hasLockKeys()) {
+            long startTs = command.request.getLockKeys().getStartTs();
+            lockRequests.computeIfAbsent(startTs, start -> new ArrayList<>(1)).add(command);
+        }
         return true;
+    }
+
+    /** Removes a command from its queue. Returns false if it is in none. */
+    boolean remove(PendingCommand command) {
+        KeyQueue queue = waiting.get(command.waitKey);
+        long ticket = command.ticket;
+        if (queue == null || !(queue.contenders.remove(ticket, command) || queue.others.remove(ticket, command))) {
+            return false;
+        }
+        count--;
+        dropIfEmpty(command.waitKey, queue);
+        if (command.request.hasLockKeys()) {
+            long startTs = command.request.getLockKeys().getStartTs();
+            lockRequests.get(startTs).remove(command);
+            lockRequests.remove(startTs, List.of());
+        }
+        lockWaits.end(command);
+        return true;
+    }
+
+    private void dropIfEmpty(byte[] key, KeyQueue queue) {
+        if (!queue.isWaking && queue.contenders.isEmpty() && queue.others.isEmpty()) {
+            waiting.remove(key);
+        }
+    }
+
+    /** The transaction that a command waits for now, or 0. A release may have replaced the one that it has found. */
+    long holder(PendingCommand command, long found) {
+        KeyQueue queue = waiting.get(command.waitKey);
+        return queue != null && queue.contenders.containsKey(command.ticket) ? queue.holder : found;
     }
 
     /** Whether the first command in the queue of a key needs the key exclusively. */
     public boolean isExclusiveRequestFirst(byte[] key) {
-        ArrayDeque<PendingCommand> queue = waiting.isEmpty() ? null : waiting.get(key);
-        return queue != null && !queue.isEmpty() && queue.peek().exclusive;
+        KeyQueue queue = waiting.get(key);
+        Map.Entry<Long, PendingCommand> first = queue == null ? null : queue.others.firstEntry();
+        return first != null && first.getValue().exclusive && queue.contenders.lowerKey(first.getKey()) == null;
     }
 
-    /** Executes the commands that wait for a released key again, in the order of their arrival. */
+    /** Executes the commands that a released key may let continue, in the order of their arrival. */
     public void wake(byte[] key) {
-        if (waiting.isEmpty()) {
+        KeyQueue queue = waiting.get(key);
+        if (queue == null) {
             return;
         }
-        ArrayDeque<PendingCommand> queue = waiting.remove(key);
-        if (queue != null) {
-            count -= queue.size();
-            // All waits end before the first command runs: it must not find a wait for a lock that is released.
-            queue.forEach(lockWaits::end);
-            queue.forEach(resume);
+        queue.releases++;
+        queue.holder = 0;
+        if (queue.isWaking) {
+            // A woken command has released the key again. Recursion would grow the stack with the queue.
+            return;
+        }
+        queue.isWaking = true;
+        for (long handled = 0; handled != queue.releases; ) {
+            handled = queue.releases;
+            handOver(key, queue);
+        }
+        queue.isWaking = false;
+        dropIfEmpty(key, queue);
+    }
+
+    private void handOver(byte[] key, KeyQueue queue) {
+        // These waits end before the first command runs: it must not find a wait for a lock that is released.
+        ArrayDeque<PendingCommand> others = new ArrayDeque<>(queue.others.values());
+        others.forEach(this::remove);
+        long ticket = 0;
+        while (true) {
+            Long contender = isTaken(key, queue) ? null : queue.contenders.higherKey(ticket);
+            boolean isContenderNext = contender != null && (others.isEmpty() || contender < others.peek().ticket);
+            PendingCommand next = isContenderNext ? queue.contenders.get(contender) : others.poll();
+            if (next == null) {
+                return;
+            }
+            ticket = next.ticket;
+            remove(next);
+            resume.accept(next);
         }
     }
 
-    /** Wakes the commands that wait for other keys than these. */
+    /** Notes the new holder of a key. Returns whether the remaining contenders would only wait again. */
+    private boolean isTaken(byte[] key, KeyQueue queue) {
+        if (queue.holder == 0) {
+            queue.holder = locks.holder(key, 0);
+        }
+        // A holder with another waiting request may be among the contenders, or in a deadlock with one of them.
+        return queue.holder == 0 ? latches.blocks(key, true) : !lockWaits.isWaiting(queue.holder);
+    }
+
+    /** Wakes all commands that wait for other keys than these. */
     public void wakeAllExcept(Predicate<byte[]> kept) {
-        List<byte[]> gone = new ArrayList<>(waiting.keySet());
-        gone.removeIf(kept);
-        gone.forEach(this::wake);
+        removeAll(find(command -> !kept.test(command.waitKey))).forEach(resume);
     }
 
     /** Removes and returns the lock requests of a transaction for these keys, or for all keys if the list is empty. */
     public List<PendingCommand> removeLockRequests(long startTs, List<byte[]> keys) {
-        List<PendingCommand> dropped = new ArrayList<>();
-        for (Map.Entry<byte[], ArrayDeque<PendingCommand>> entry : waiting.entrySet()) {
-            if (!keys.isEmpty() && keys.stream().noneMatch(key -> Arrays.equals(key, entry.getKey()))) {
-                continue;
-            }
-            entry.getValue().removeIf(command -> {
-                boolean drop = command.request.hasLockKeys()
-                        && command.request.getLockKeys().getStartTs() == startTs;
-                if (drop) {
-                    dropped.add(command);
-                    lockWaits.end(command);
-                }
-                return drop;
-            });
+        List<PendingCommand> dropped = new ArrayList<>(lockRequests.getOrDefault(startTs, List.of()));
+        if (!keys.isEmpty()) {
+            dropped.removeIf(command -> keys.stream().noneMatch(key -> Arrays.equals(key, command.waitKey)));
         }
-        if (!dropped.isEmpty()) {
-            count -= dropped.size();
-            waiting.values().removeIf(ArrayDeque::isEmpty);
-        }
-        return dropped;
+        return removeAll(dropped);
     }
 
-    /** Executes the commands whose time is over once more. They respond with the state that they find. */
+    /**
+     * Executes the commands whose time is over once more. They respond with the state that they find. So do the
+     * contenders that a release has passed over: the lock may now be a stored one, whose owner their clients must check.
+     */
     public void expire(long nowNs) {
-        if (waiting.isEmpty()) {
+        if (isEmpty()) {
             return;
         }
-        List<PendingCommand> expired = new ArrayList<>();
-        for (Map.Entry<byte[], ArrayDeque<PendingCommand>> entry : waiting.entrySet()) {
-            for (PendingCommand command : entry.getValue()) {
-                if (command.waitDeadlineNs <= nowNs) {
-                    expired.add(command);
-                }
-            }
-        }
-        for (PendingCommand command : expired) {
+        for (PendingCommand command : find(each -> each.waitDeadlineNs <= nowNs || isPassedOver(each))) {
             if (remove(command)) {
                 resume.accept(command);
             }
         }
     }
 
-    /** Replaces a waiting command. Returns false if it waits no longer. */
-    private boolean replace(PendingCommand parked, PendingCommand by, long deadlineNs) {
-        ArrayDeque<PendingCommand> queue = waiting.get(parked.waitKey);
-        if (queue == null || !queue.contains(parked)) {
-            return false;
-        }
-        by.waitKey = parked.waitKey;
-        by.waitDeadlineNs = deadlineNs;
-        List<PendingCommand> now = new ArrayList<>(queue);
-        now.replaceAll(each -> each == parked ? by : each);
-        queue.clear();
-        queue.addAll(now);
-        return true;
-    }
-
-    /** Removes a command from its queue. Returns false if it is in none. */
-    boolean remove(PendingCommand command) {
-        ArrayDeque<PendingCommand> queue = command.waitKey == null ? null : waiting.get(command.waitKey);
-        if (queue == null || !queue.remove(command)) {
-            return false;
-        }
-        count--;
-        if (queue.isEmpty()) {
-            waiting.remove(command.waitKey);
-        }
-        lockWaits.end(command);
-        return true;
+    private boolean isPassedOver(PendingCommand command) {
+        return command.releasesSeen != waiting.get(command.waitKey).releases && !latches.blocks(command.waitKey, true);
     }
 
     /** Removes and returns all commands. */
     public List<PendingCommand> drain() {
-        List<PendingCommand> all = new ArrayList<>();
-        waiting.values().forEach(all::addAll);
-        waiting.clear();
-        count = 0;
-        all.forEach(lockWaits::end);
-        return all;
+        return removeAll(find(command -> true));
+    }
+
+    private List<PendingCommand> find(Predicate<PendingCommand> matches) {
+        List<PendingCommand> found = new ArrayList<>();
+        for (KeyQueue queue : waiting.values()) {
+            found.addAll(queue.contenders.values());
+            found.addAll(queue.others.values());
+        }
+        found.removeIf(matches.negate());
+        return found;
+    }
+
+    private List<PendingCommand> removeAll(List<PendingCommand> commands) {
+        commands.forEach(this::remove);
+        return commands;
     }
 }

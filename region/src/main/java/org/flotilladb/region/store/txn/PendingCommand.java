@@ -14,6 +14,12 @@ public final class PendingCommand {
     public final long arrivedNs;
     /** The key whose latch or lock the command waits for, or null. */
     byte[] waitKey;
+
+    /** The place in the queue of that key. The command keeps it if it has to wait again. */
+    long ticket;
+
+    /** The number of releases of that key before the command last ran. */
+    long releasesSeen;
     /** Whether the command needs the key exclusively, so that shared holders block it. */
     public boolean exclusive;
     /** When the command stops waiting for a lock. {@link Long#MAX_VALUE} for a latch: every latch is released soon. */

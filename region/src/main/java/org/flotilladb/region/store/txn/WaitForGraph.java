@@ -2,7 +2,6 @@ package org.flotilladb.region.store.txn;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.Deadlock;
@@ -42,6 +41,15 @@ public final class WaitForGraph {
             this.holder = holder;
             this.queue = queue;
             this.command = command;
+        }
+
+        private long presentHolder() {
+            return queue.holder(command, holder);
+        }
+
+        /** Whether the lock has changed hands. The id stands for the wait for one holder. */
+        private boolean isOutdated() {
+            return presentHolder() != holder;
         }
     }
 
@@ -94,14 +102,8 @@ public final class WaitForGraph {
         }
     }
 
-    /** The request of the same transaction that already waits for this key, or null. */
-    PendingCommand earlierRequest(long waiterStartTs, byte[] key) {
-        for (Wait wait : byWaiter.getOrDefault(waiterStartTs, List.of())) {
-            if (wait.command.request.hasLockKeys() && Arrays.equals(wait.command.waitKey, key)) {
-                return wait.command;
-            }
-        }
-        return null;
+    boolean isWaiting(long startTs) {
+        return byWaiter.containsKey(startTs);
     }
 
     /** Removes the wait of a command that has left its queue. */
@@ -129,15 +131,15 @@ public final class WaitForGraph {
         cameBy.put(first.holder, first);
         ArrayDeque<Wait> next = new ArrayDeque<>(List.of(first));
         for (int steps = 0; !next.isEmpty() && steps < MAX_STEPS; steps++) {
-            for (Wait wait : byWaiter.getOrDefault(next.poll().holder, List.of())) {
-                if (wait.holder == first.waiter) {
+            for (Wait wait : byWaiter.getOrDefault(next.poll().presentHolder(), List.of())) {
+                if (wait.presentHolder() == first.waiter) {
                     List<Wait> cycle = new ArrayList<>(List.of(first));
                     for (Wait at = wait; at != first; at = cameBy.get(at.waiter)) {
                         cycle.add(1, at);
                     }
                     return cycle;
                 }
-                if (cameBy.putIfAbsent(wait.holder, wait) == null) {
+                if (cameBy.putIfAbsent(wait.presentHolder(), wait) == null) {
                     next.add(wait);
                 }
             }
@@ -173,6 +175,9 @@ public final class WaitForGraph {
         LockWaitsRequest.Builder request =
                 LockWaitsRequest.newBuilder().setTerm(lastResponse.getTerm()).setMoment(lastResponse.getMoment());
         for (Wait wait : active.values()) {
+            if (wait.isOutdated()) {
+                continue;
+            }
             if (isCertain(wait)) {
                 request.addWaits(LockWait.newBuilder()
                         .setId(wait.id)
@@ -199,7 +204,7 @@ public final class WaitForGraph {
         }
         for (Deadlock deadlock : answer.getDeadlocksList()) {
             Wait wait = active.get(deadlock.getWaitId());
-            if (wait != null) {
+            if (wait != null && !wait.isOutdated()) {
                 reportDeadlock(wait, deadlock);
             }
         }
