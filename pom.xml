@@ -191,6 +191,7 @@
           </properties>
           <systemPropertyVariables>
             <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
+            <flotilla.failPoints>true</flotilla.failPoints>
             <user.timezone>UTC</user.timezone>
           </systemPropertyVariables>
         </configuration>

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.testkit.simulation.check.ClusterInvariants;
 import org.flotilladb.testkit.simulation.runtime.SimulationFailure;
 import org.flotilladb.testkit.simulation.workload.SimHistory;
@@ -15,6 +16,10 @@ import org.flotilladb.testkit.simulation.workload.SimHistory;
  * Snapshots} and {@link SimHistory} check it.
  */
 public final class SimulationRunner {
+    static {
+        System.setProperty(FailPoints.PROPERTY, "true");
+    }
+
     private SimulationRunner() {}
 
     /**

@@ -103,7 +103,7 @@ public record SimulationSettings(
     }
 
     FailPoints failPoints() {
-        return bugs.isEmpty() ? FailPoints.OFF : bugs::contains;
+        return bugs.isEmpty() ? FailPoints.OFF : FailPoints.of(bugs::contains);
     }
 
     /** Draws the limits for splits. The work of a run exceeds at least one of them. */

@@ -22,6 +22,7 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.group.GroupSettings;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
@@ -114,7 +115,7 @@ final class VirtualStore {
                         new SeededRandom(99),
                         new FailingTransport(node, last),
                         local,
-                        name -> name.equals(clientBug)));
+                        FailPoints.of(name -> name.equals(clientBug))));
     }
 
     /** Sends a request to the Region of a key, without the rules of a client. */

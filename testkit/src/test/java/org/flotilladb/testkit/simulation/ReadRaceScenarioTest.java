@@ -12,6 +12,7 @@ import org.flotilladb.proto.PeerChangeKind;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.TransferLeaderRequest;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
@@ -146,8 +147,8 @@ class ReadRaceScenarioTest extends ReadScenario {
         boolean[] held = {false};
         SimServer server = followers().get(0);
         server.crash();
-        server.start(
-                name -> name.equals("applying-held") ? held[0] : !ruleHolds && name.equals("lease-renewed-in-split"));
+        server.start(FailPoints.of(
+                name -> name.equals("applying-held") ? held[0] : !ruleHolds && name.equals("lease-renewed-in-split")));
         Region old = region(KEY);
         await("the node is back", () -> server.up() && server.hasStore() && peer(server, old) != null);
         lead(server, KEY);

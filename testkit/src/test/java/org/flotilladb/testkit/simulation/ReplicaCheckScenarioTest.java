@@ -24,6 +24,7 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.client.ConsistencyCheckClient;
 import org.flotilladb.region.client.Transaction;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -404,7 +405,7 @@ class ReplicaCheckScenarioTest {
         SimServer wrong = followers().get(0);
         wrong.crash();
         world.invariants().records().newest().forEach(region -> world.damage().corrupted(wrong.id(), region.getId()));
-        wrong.start("write-lost-at-apply"::equals);
+        wrong.start(FailPoints.of("write-lost-at-apply"::equals));
         await("it is up", () -> peer(wrong) != null);
         put("2");
         await("it is quarantined", () -> isQuarantined(wrong));

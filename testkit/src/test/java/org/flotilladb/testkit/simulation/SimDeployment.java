@@ -68,7 +68,7 @@ final class SimDeployment {
     /** @param bugs the fail points that are switched on */
     SimDeployment(long seed, String... bugs) {
         random = new SeededRandom(seed);
-        failPoints = List.of(bugs)::contains;
+        failPoints = FailPoints.of(List.of(bugs)::contains);
         EventHash hash = new EventHash();
         time = new SimTime(random.fork("time"), hash);
         network = new SimNetwork(time, random.fork("network"), hash, faults);

@@ -89,7 +89,8 @@ class BlockStoreTest {
                 "filter-key-unseen"
             })
     void seededBugIsDetected(String bug) {
-        AssertionError found = assertThrows(AssertionError.class, () -> runRandomly(false, 1_000_000, bug::equals));
+        AssertionError found =
+                assertThrows(AssertionError.class, () -> runRandomly(false, 1_000_000, FailPoints.of(bug::equals)));
         assertTrue(found.getMessage().startsWith("the blocks differ"), found::getMessage);
     }
 

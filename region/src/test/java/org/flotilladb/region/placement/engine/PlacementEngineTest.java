@@ -94,7 +94,7 @@ class PlacementEngineTest {
         for (long seed = 1; seed <= SEEDS; seed++) {
             boolean[] hit = new boolean[1];
             try {
-                live(cluster(seed, name -> name.equals(rule) && (hit[0] = true)), new TreeMap<>());
+                live(cluster(seed, FailPoints.of(name -> name.equals(rule) && (hit[0] = true))), new TreeMap<>());
             } catch (AssertionError noticed) {
                 assertTrue(hit[0], "seed " + seed + " fails without it: " + noticed.getMessage());
                 System.out.println("Seeded bug " + rule + ": detected with seed " + seed + ", "
