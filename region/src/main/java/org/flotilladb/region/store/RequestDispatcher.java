@@ -19,7 +19,6 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.cluster.TimestampLimit;
-import org.flotilladb.region.store.command.TimestampRequests;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounters;
@@ -28,6 +27,7 @@ import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
 import org.flotilladb.region.store.maintenance.SpaceReclaimer;
 import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestRequests;
+import org.flotilladb.region.store.read.TimestampRequests;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.slf4j.Logger;
@@ -173,7 +173,7 @@ final class RequestDispatcher {
             if (peer.serving()) {
                 peer.load().requested(request);
             }
-            peer.admission.handle(
+            peer.handle(
                     new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
             touch.accept(peer);
         });

@@ -2,6 +2,7 @@ package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -19,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -69,7 +69,6 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.blocks.BlockStore;
-import org.flotilladb.region.store.command.CommandExecutor;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
@@ -119,7 +118,6 @@ class RegionPeerTest {
     private final BlockStore blocks =
             new BlockStore(data, BlockSettings.of(new BlockMemory(1 << 20)), Runnable::run, FailPoints.OFF);
     private final OneRegion context = new OneRegion();
-    private final RegionPeer peer = new RegionPeer(context, REGION, 1);
     private final LogStore otherLogs = new MemoryLogStore();
     private final RaftGroup other = new RaftGroup(
             REGION.getId(),
@@ -140,6 +138,8 @@ class RegionPeerTest {
             context.logs,
             blocks,
             context.counters);
+    private final RegionPeer peer = new RegionPeer(context, REGION, 1);
+
     private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {
         throw e;
     });
@@ -443,8 +443,8 @@ class RegionPeerTest {
         }
 
         @Override
-        public Consumer<PendingCommand> commands(RegionPeer peer) {
-            return new CommandExecutor(peer, this)::run;
+        public StoreResources resources() {
+            return resources;
         }
 
         @Override
@@ -530,7 +530,7 @@ class RegionPeerTest {
                 .setRegionId(REGION.getId())
                 .setPeerId(1)
                 .setEpoch(peer.region().getEpoch()));
-        peer.admission.handle(new PendingCommand(request.build(), answers::add, clock.nanoTime()));
+        peer.handle(new PendingCommand(request.build(), answers::add, clock.nanoTime()));
         return answers;
     }
 
@@ -891,7 +891,7 @@ class RegionPeerTest {
         split();
         assertEquals(
                 RegionError.KindCase.EPOCH_NOT_MATCH, waiting.get(0).getError().getKindCase());
-        assertEquals(0, peer.memoryLocks.size());
+        assertFalse(peer.txn.needsTicks());
     }
 
     @Test

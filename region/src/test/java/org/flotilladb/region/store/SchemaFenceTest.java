@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.store.replica.PeerFences;
+import org.flotilladb.region.store.txn.PeerFences;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

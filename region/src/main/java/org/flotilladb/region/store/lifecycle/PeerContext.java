@@ -1,7 +1,6 @@
 package org.flotilladb.region.store.lifecycle;
 
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.flotilladb.proto.LockWaitsRequest;
 import org.flotilladb.proto.Region;
@@ -17,7 +16,6 @@ import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.cluster.PlacementConnection;
-import org.flotilladb.region.store.command.CommandExecutor;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
@@ -28,7 +26,6 @@ import org.flotilladb.region.store.replica.ConsistencyChecker;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.StoreContext;
-import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.WaitForGraph;
 
 /** Gives the peers of a Store access to its resources and to its other peers. Used by the loop alone. */
@@ -129,8 +126,8 @@ final class PeerContext implements StoreContext {
     }
 
     @Override
-    public Consumer<PendingCommand> commands(RegionPeer peer) {
-        return new CommandExecutor(peer, this)::run;
+    public StoreResources resources() {
+        return resources;
     }
 
     // ---- the cluster -----------------------------------------------------------------------------------------------

@@ -57,8 +57,8 @@ public final class LocalReader implements LocalReads {
         if (state == null || !state.leads()) {
             return Read.NOT_SERVED;
         }
-        state.peer().raiseMaxTs(readTs);
-        if (state.peer().latches.hides(key, readTs)) {
+        state.peer().txn.raiseMaxTs(readTs);
+        if (state.peer().txn.latches().hides(key, readTs)) {
             return Read.NOT_SERVED;
         }
         try (ReadMoment moment = ReadMoment.take(this)) {
@@ -74,8 +74,8 @@ public final class LocalReader implements LocalReads {
             return Page.NOT_SERVED;
         }
         KeySpan part = span.within(state.keys());
-        state.peer().raiseMaxTs(readTs);
-        if (state.peer().latches.firstHiding(part.start(), part.end(), readTs) != null) {
+        state.peer().txn.raiseMaxTs(readTs);
+        if (state.peer().txn.latches().firstHiding(part.start(), part.end(), readTs) != null) {
             return Page.NOT_SERVED;
         }
         try (ReadMoment moment = ReadMoment.take(this)) {

@@ -13,8 +13,8 @@ import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.ReadObstacle;
-import org.flotilladb.region.store.command.ScanPages;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.txn.ScanPages;
 import org.jspecify.annotations.Nullable;
 
 /**

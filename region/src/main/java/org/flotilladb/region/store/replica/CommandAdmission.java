@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import java.util.function.Consumer;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.RegionEpoch;
 import org.flotilladb.proto.RegionRequest;
@@ -8,6 +7,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.txn.CommandExecutor;
 import org.flotilladb.region.store.txn.LeaseWaitQueue;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.slf4j.Logger;
@@ -22,13 +22,13 @@ public final class CommandAdmission {
 
     private final RegionPeer peer;
     private final StoreContext store;
-    private final Consumer<PendingCommand> commands;
+    private final CommandExecutor commands;
     private final LeaseWaitQueue leaseWaits = new LeaseWaitQueue();
 
     CommandAdmission(RegionPeer peer, StoreContext store) {
         this.peer = peer;
         this.store = store;
-        this.commands = store.commands(peer);
+        this.commands = new CommandExecutor(peer.txn, peer.proposals, peer.safePoint::allowsRemoval, store.resources());
     }
 
     /**
@@ -68,7 +68,7 @@ public final class CommandAdmission {
             return;
         }
         try {
-            commands.accept(command);
+            execute(command, command.request);
         } catch (StorageException e) {
             if (e.kind() != StorageException.Kind.DAMAGED_ROWS) {
                 throw e;
@@ -76,6 +76,19 @@ public final class CommandAdmission {
             // Another replica may still have the rows.
             command.answer.accept(RegionErrors.stopped(peer.region().getId(), e.getMessage()));
             store.health().damaged(peer, e);
+        }
+    }
+
+    private void execute(PendingCommand command, RegionRequest request) {
+        switch (request.getCommandCase()) {
+            case SPLIT -> peer.configChanges.proposeSplit(command, request.getSplit());
+            case CHANGE_PEERS -> peer.configChanges.proposeChange(command, request.getChangePeers());
+            case TRANSFER_LEADER -> peer.configChanges.transferLeader(command, request.getTransferLeader());
+            case PREPARE_MERGE -> peer.mergeState.prepare(command, request.getPrepareMerge());
+            case COMMIT_MERGE -> peer.mergeState.commit(command, request.getCommitMerge());
+            case REFUSE_MERGE -> peer.mergeState.refuse(command, request.getRefuseMerge());
+            case CHECK_REGION -> store.health().check(peer, command.answer);
+            default -> commands.run(command);
         }
     }
 

@@ -28,6 +28,7 @@ import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.PendingProposals.Proposal;
 import org.flotilladb.region.store.txn.CommandReader;
+import org.flotilladb.region.store.txn.PeerFences;
 
 /**
  * Applies the committed entries of a Region's log to the data and to the Region's record. All peers of the Region apply
@@ -146,7 +147,7 @@ final class EntryApplier implements StateMachine {
         }
         RegionEntry command = proposal == null ? parse(entry, entry.data()) : proposal.entry();
         if (!changesOnlyRows(command)) {
-            peer.servingState.endReader();
+            peer.txn.endReader();
         }
         RegionResponse response = apply(command, entry, proposal == null ? null : proposal.response(), batch);
         if (command.hasSplit()) {
@@ -215,12 +216,12 @@ final class EntryApplier implements StateMachine {
         KvBatch batch = store.data().batch();
         write(writes.list(), writes.firstVersions(), batch);
         store.data().write(batch);
-        peer.servingState.applied();
+        peer.txn.applied();
     }
 
     private void write(List<KeyWrite> writes, BitSet firstVersions, KvBatch batch) {
         peer.load().wrote(writes);
-        CommandReader reader = peer.commandReader();
+        CommandReader reader = peer.txn.reader();
         VersionPruner pruner = store.pruner();
         for (int i = 0; i < writes.size(); i++) {
             KeyWrite write = writes.get(i);
@@ -257,8 +258,10 @@ final class EntryApplier implements StateMachine {
     }
 
     private RegionResponse applySplit(SplitRequest split, KvBatch batch) {
-        List<Region> parts =
-                peer.fences.afterSplit(peer.safePoint.afterSplit(ConfigChangeProposer.parts(peer.region(), split)));
+        List<Region> parts = PeerFences.afterSplit(
+                peer.region(),
+                peer.safePoint.afterSplit(ConfigChangeProposer.parts(peer.region(), split)),
+                store.failPoints());
         for (Region right : parts.subList(1, parts.size())) {
             if (store.isCreatedBySplit(right)) {
                 created.add(right);
@@ -335,7 +338,7 @@ final class EntryApplier implements StateMachine {
 
     @Override
     public void applied() {
-        peer.servingState.applied();
+        peer.txn.applied();
         peer.reads.visible(peer.group().applied());
         if (checkIndex > 0) {
             view();
@@ -358,7 +361,7 @@ final class EntryApplier implements StateMachine {
         }
         peer.proposals.answerFinished();
         if (split) {
-            peer.releaseMovedKeys();
+            peer.txn.releaseMovedKeys();
         }
     }
 }

@@ -17,6 +17,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.txn.PeerFences;
 import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
@@ -115,7 +116,7 @@ public final class PeerMergeState {
         MergeState.Builder state = MergeState.newBuilder()
                 .setTarget(MergeTransitions.noted(target.region()))
                 .setFromIndex(peer.group().applied())
-                .setMaxTs(peer.maxTs());
+                .setMaxTs(peer.txn.maxTs());
         preparing = peer.proposals.propose(command, RegionEntry.newBuilder().setPrepareMerge(state), null);
         peer.publish();
     }
@@ -242,10 +243,13 @@ public final class PeerMergeState {
         // Reads stop until the batch is visible: it may contain rows of the source.
         peer.publish();
         if (!store.failPoints().hit("merge-max-ts-forgotten")) {
-            peer.raiseMaxTs(merge.getSource().getMerging().getMaxTs());
+            peer.txn.raiseMaxTs(merge.getSource().getMerging().getMaxTs());
         }
         Region merged = MergeTransitions.merged(peer.region(), merge.getSource());
-        become(peer.fences.afterMerge(peer.safePoint.afterMerge(merged, merge.getSource()), merge.getSource()), batch);
+        become(
+                PeerFences.afterMerge(
+                        peer.safePoint.afterMerge(merged, merge.getSource()), merge.getSource(), store.failPoints()),
+                batch);
         if (peer.group().node().isLeader()) {
             store.counters().merged();
         }
@@ -311,8 +315,7 @@ public final class PeerMergeState {
         if (changed) {
             changed = false;
             if (peer.region().hasMerging()) {
-                List<PendingCommand> parked = peer.waitQueue.drain();
-                parked.forEach(command -> command.answer.accept(RegionErrors.epoch(peer.region())));
+                peer.txn.rejectWaiting(RegionErrors.epoch(peer.region()));
             }
             store.report(peer);
         }

@@ -13,6 +13,7 @@ import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.flotilladb.region.store.txn.CommandLog;
 import org.flotilladb.region.store.txn.LatchedKey;
 import org.flotilladb.region.store.txn.PendingCommand;
 
@@ -20,7 +21,7 @@ import org.flotilladb.region.store.txn.PendingCommand;
  * The proposals of a leader that have no response yet: first the proposed entries, in the order of the log, then the
  * applied ones, until their effects are visible. Used by the loop alone.
  */
-public final class PendingProposals {
+public final class PendingProposals implements CommandLog {
     /**
      * A proposed entry.
      *
@@ -56,11 +57,7 @@ public final class PendingProposals {
         this.store = store;
     }
 
-    /**
-     * Proposes writes whose keys are latched. The client gets the response when the writes are visible.
-     *
-     * @param bringRows see {@link StoreContext#writeRejection}
-     */
+    @Override
     public void propose(
             PendingCommand command,
             MvccCommands.Writes writes,
@@ -105,7 +102,7 @@ public final class PendingProposals {
         return propose(command, entry, change, false, 0, List.of(), RegionResponse.getDefaultInstance());
     }
 
-    /** Proposes an entry that needs no latch. The client gets the response when the effects are visible. */
+    @Override
     public void proposeUnlatched(PendingCommand command, RegionEntry.Builder entry, RegionResponse response) {
         propose(command, entry, null, false, 0, List.of(), response);
     }
@@ -121,9 +118,9 @@ public final class PendingProposals {
         RegionEntry entry = builder.setEpoch(peer.region().getEpoch()).build();
         RegionResponse refusal = submit(entry, change, bringsRows);
         if (refusal != null) {
-            release(keys);
+            peer.txn.unlatch(keys);
             command.answer.accept(refusal);
-            keys.forEach(held -> peer.waitQueue.wake(held.key()));
+            peer.txn.wake(keys);
             return false;
         }
         store.counters().proposed();
@@ -166,10 +163,9 @@ public final class PendingProposals {
                 || (command.getRemovedBytes() > 0 && store.hasRoomForGarbageCollection());
     }
 
-    private void release(List<LatchedKey> keys) {
-        for (LatchedKey held : keys) {
-            peer.latches.release(held.key(), held.shared());
-        }
+    @Override
+    public long lastIndex() {
+        return peer.group().node().lastIndex();
     }
 
     /**
@@ -212,18 +208,14 @@ public final class PendingProposals {
         }
         List<Finished> now = takeFinished();
         for (Finished each : now) {
-            release(each.proposal.keys);
+            peer.txn.unlatch(each.proposal.keys);
         }
         for (Finished each : now) {
-            for (LatchedKey held : each.proposal.keys) {
-                peer.memoryLocks.release(held.key(), each.proposal.startTs);
-            }
+            peer.txn.unlock(each.proposal.keys, each.proposal.startTs);
             each.answer();
         }
         for (Finished each : now) {
-            for (LatchedKey held : each.proposal.keys) {
-                peer.waitQueue.wake(held.key());
-            }
+            peer.txn.wake(each.proposal.keys);
         }
     }
 

@@ -18,18 +18,16 @@ import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
-import org.flotilladb.region.store.txn.CommandReader;
-import org.flotilladb.region.store.txn.KeyLatches;
-import org.flotilladb.region.store.txn.LockWaitQueue;
-import org.flotilladb.region.store.txn.MemoryLocks;
+import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.RegionLeader;
+import org.flotilladb.region.store.txn.RegionTransactions;
 
 /**
  * One replica of one Region: its Raft group, the Region's record, and the parts that serve requests.
  * {@link EntryApplier} applies the log, {@link ServingState} decides whether the peer serves.
  *
  * <p>The Store's loop calls everything, except for the methods that say "any thread" and the lookups in
- * {@link #latches}: local readers use these on their own threads.
+ * {@link #txn}: local readers use these on their own threads.
  */
 public final class RegionPeer implements RegionLeader {
     private final StoreContext store;
@@ -41,11 +39,8 @@ public final class RegionPeer implements RegionLeader {
     public final ConfigChangeProposer configChanges;
     public final PeerMergeState mergeState;
     public final PeerSafePoint safePoint;
-    public final PeerFences fences;
     public final DroppedRangeIndex droppedRanges = new DroppedRangeIndex();
-    public final LockWaitQueue waitQueue;
-    public final KeyLatches latches = new KeyLatches();
-    public final MemoryLocks memoryLocks = new MemoryLocks();
+    public final RegionTransactions txn;
     public final PeerLivenessTracker liveness;
     public final PeerHibernation hibernation = new PeerHibernation(this);
     public final ReplicaReads reads;
@@ -69,13 +64,13 @@ public final class RegionPeer implements RegionLeader {
         this.region = region;
         this.peerId = peerId;
         this.witness = new WitnessRules(this, store);
-        this.admission = new CommandAdmission(this, store);
         this.proposals = new PendingProposals(this, store);
         this.configChanges = new ConfigChangeProposer(this, store);
         this.mergeState = new PeerMergeState(this, store);
         this.safePoint = new PeerSafePoint(this, store.pruner(), store.failPoints());
-        this.fences = new PeerFences(this, store.failPoints());
-        this.waitQueue = new LockWaitQueue(this, latches, memoryLocks, store.lockWaits(), admission::handle);
+        this.txn =
+                new RegionTransactions(this, store.resources(), store::freshTimestamp, store.lockWaits(), this::handle);
+        this.admission = new CommandAdmission(this, store);
         this.reads = new ReplicaReads(this, store);
         this.servingState = new ServingState(this, store);
         this.applier = new EntryApplier(this, store);
@@ -110,7 +105,7 @@ public final class RegionPeer implements RegionLeader {
         proposals.close(reason);
         admission.rejectAll(RegionErrors.notReady(reason));
         reads.stop();
-        waitQueue.drain().forEach(command -> command.answer.accept(RegionErrors.notReady(reason)));
+        txn.rejectWaiting(RegionErrors.notReady(reason));
     }
 
     // ---- the replica -----------------------------------------------------------------------------------------------
@@ -217,6 +212,11 @@ public final class RegionPeer implements RegionLeader {
 
     // ---- serving ---------------------------------------------------------------------------------------------------
 
+    /** Checks a command and executes it. The command gets a response, becomes a proposal, or waits. */
+    public void handle(PendingCommand command) {
+        admission.handle(command);
+    }
+
     /**
      * Publishes the state of the peer to local readers, and reacts to a change of the leader. Called after every round.
      */
@@ -258,12 +258,10 @@ public final class RegionPeer implements RegionLeader {
         servingState.stop();
         configChanges.reset();
         mergeState.reset();
-        fences.reset();
-        latches.clear();
-        memoryLocks.clear();
+        txn.stop();
         proposals.abandon("leadership of Region " + region.getId() + " was lost");
         admission.rejectAll(notLeaderError());
-        waitQueue.drain().forEach(command -> command.answer.accept(notLeaderError()));
+        txn.rejectWaiting(notLeaderError());
     }
 
     /** The error that names the current leader, if this peer knows it. */
@@ -278,20 +276,9 @@ public final class RegionPeer implements RegionLeader {
         return RegionErrors.notLeader(region.getId(), 0, 0, null);
     }
 
-    /** Releases the locks on keys that a split moved to another Region, and wakes the commands that wait for them. */
-    void releaseMovedKeys() {
-        memoryLocks.releaseAllExcept(this::contains);
-        waitQueue.wakeAllExcept(this::contains);
-    }
-
     /** Publishes the lease and the range to local readers. */
     void publish() {
         reads.publish();
-    }
-
-    /** What commands read the rows with. Not null while this peer serves. */
-    public CommandReader commandReader() {
-        return servingState.reader();
     }
 
     /** Reads the clock, and returns whether this peer is certain to be the leader. */
@@ -300,20 +287,6 @@ public final class RegionPeer implements RegionLeader {
         ReadState state = reads.state();
         return (state != null && state.leads() && store.leases().holds(state.lease()))
                 || store.failPoints().hit("lease-kept");
-    }
-
-    /** Records that the Region is read at a timestamp. Any thread. */
-    public void raiseMaxTs(long ts) {
-        servingState.raiseMaxTs(ts);
-    }
-
-    /** The highest timestamp at which the Region was read. Every later commit gets a higher timestamp. */
-    public long maxTs() {
-        return servingState.maxTs();
-    }
-
-    public boolean failPoint(String name) {
-        return store.failPoints().hit(name);
     }
 
     // ---- time ------------------------------------------------------------------------------------------------------
@@ -328,10 +301,7 @@ public final class RegionPeer implements RegionLeader {
         witness.tick(nowNs);
         admission.expire(nowNs);
         reads.tick(nowNs);
-        if (memoryLocks.size() > 0) {
-            memoryLocks.expire(nowNs).forEach(waitQueue::wake);
-        }
-        waitQueue.expire(nowNs);
+        txn.tick(nowNs);
         servingState.retryTimestamp();
     }
 
@@ -341,8 +311,7 @@ public final class RegionPeer implements RegionLeader {
                 || servingState.isStarting()
                 || admission.awaitsLease()
                 || reads.needsTicks()
-                || !waitQueue.isEmpty()
-                || memoryLocks.size() > 0
+                || txn.needsTicks()
                 || group.wantsTruncation();
     }
 

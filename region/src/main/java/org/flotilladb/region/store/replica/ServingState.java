@@ -1,24 +1,13 @@
 package org.flotilladb.region.store.replica;
 
-import java.util.concurrent.atomic.AtomicLong;
-import org.flotilladb.region.store.txn.CommandReader;
-
 /**
  * Whether a peer serves requests as the leader. A new leader serves after it has applied an entry of its own term and has
- * received a timestamp from the Placement Driver.
- *
- * <p>The loop changes this state. Local readers call {@link #raiseMaxTs} on their own threads.
+ * received a timestamp from the Placement Driver. Used by the loop alone.
  */
 public final class ServingState {
     private final RegionPeer peer;
     private final StoreContext store;
-    /** The highest timestamp at which the Region was read. Later commits get higher timestamps. */
-    private final AtomicLong maxTs = new AtomicLong();
 
-    /** Null while the peer serves nothing, and from an entry that changes more than single rows until it is visible. */
-    private CommandReader reader;
-
-    private boolean readerEnded;
     /** The term in which this peer is the leader, or 0. */
     private long ledTerm;
     /** The term in which this leader serves, or 0. */
@@ -31,10 +20,6 @@ public final class ServingState {
         this.store = store;
     }
 
-    CommandReader reader() {
-        return reader;
-    }
-
     long serveTerm() {
         return serveTerm;
     }
@@ -43,22 +28,6 @@ public final class ServingState {
     boolean isStarting() {
         return ledTerm != 0 && serveTerm != ledTerm;
     }
-
-    void raiseMaxTs(long ts) {
-        if (store.failPoints().hit("max-ts-not-raised")) {
-            return;
-        }
-        long now = maxTs.get();
-        while (now < ts && !maxTs.compareAndSet(now, ts)) {
-            now = maxTs.get();
-        }
-    }
-
-    long maxTs() {
-        return maxTs.get();
-    }
-
-    // ---- leadership ------------------------------------------------------------------------------------------------
 
     /** Starts or ends serving after a change of the leader. Also called after every round. */
     void leadershipChanged() {
@@ -90,8 +59,7 @@ public final class ServingState {
     private void start(long term, long freshTs) {
         // A second timestamp of the same term is ignored: the reader already depends on the first one.
         if (peer.group().node().isLeader() && peer.group().node().term() == term && serveTerm != term) {
-            raiseMaxTs(freshTs);
-            reader = newReader(freshTs);
+            peer.txn.start(freshTs);
             serveTerm = term;
             peer.publish();
             store.report(peer);
@@ -110,36 +78,6 @@ public final class ServingState {
     void stop() {
         serveTerm = 0;
         peer.reads.stop();
-        reader = null;
-        readerEnded = false;
         timestampRequested = false;
-    }
-
-    // ---- the reader of commands ------------------------------------------------------------------------------------
-
-    private CommandReader newReader(long rolledBackUpTo) {
-        return new CommandReader(store.data(), store.clock(), store.failPoints(), peer.region(), rolledBackUpTo);
-    }
-
-    /** Drops the reader before an entry changes more than single rows. {@link #applied} creates a new one. */
-    void endReader() {
-        if (reader != null) {
-            reader = null;
-            readerEnded = true;
-        }
-    }
-
-    /** Updates the reader when the applied entries are visible. */
-    void applied() {
-        if (reader != null) {
-            reader.visible();
-        }
-        if (readerEnded && peer.serving()) {
-            // The Region may have received rows of another Region, and with them records of transactions that were
-            // rolled back there.
-            reader = newReader(Long.MAX_VALUE);
-            store.freshTimestamp(reader::setRolledBackBefore);
-        }
-        readerEnded = false;
     }
 }

@@ -1,7 +1,6 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.raft.Snapshot;
@@ -14,8 +13,8 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.common.StoreCounters;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.VersionPruner;
-import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.WaitForGraph;
 
 /** What the peers of Regions need from their Store. Called by the loop alone. */
@@ -114,8 +113,7 @@ public interface StoreContext {
     /** Compares replicas and quarantines damaged ones. */
     ConsistencyChecker health();
 
-    /** Creates the executor of a peer's admitted commands. Called in the constructor of the peer. */
-    Consumer<PendingCommand> commands(RegionPeer peer);
+    StoreResources resources();
 
     StoreCounters counters();
 

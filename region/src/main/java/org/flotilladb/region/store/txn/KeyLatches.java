@@ -9,15 +9,15 @@ import java.util.concurrent.ConcurrentSkipListMap;
  */
 public final class KeyLatches {
     /** The commit timestamp of an entry that no read has to wait for. */
-    public static final long INVISIBLE = Long.MAX_VALUE;
+    static final long INVISIBLE = Long.MAX_VALUE;
 
     /** The hold of one proposal, shared by all its keys. */
-    public static final class Hold {
+    static final class Hold {
         final long startTs;
         /** The commit timestamp of a one-phase commit; 0 until it is chosen, so that every read waits. */
-        public volatile long commitTs;
+        volatile long commitTs;
 
-        public Hold(long startTs, long commitTs) {
+        Hold(long startTs, long commitTs) {
             this.startTs = startTs;
             this.commitTs = commitTs;
         }
@@ -28,7 +28,7 @@ public final class KeyLatches {
     private final ConcurrentSkipListMap<byte[], Latch> held = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
     /** Whether an entry that needs the key, exclusively or shared, must wait. */
-    public boolean blocks(byte[] key, boolean shared) {
+    boolean blocks(byte[] key, boolean shared) {
         if (held.isEmpty()) {
             return false;
         }
@@ -36,11 +36,11 @@ public final class KeyLatches {
         return latch != null && (latch.exclusive != null || !shared);
     }
 
-    public boolean holds(byte[] key) {
+    boolean holds(byte[] key) {
         return held.containsKey(key);
     }
 
-    public void acquire(byte[] key, Hold hold, boolean shared) {
+    void acquire(byte[] key, Hold hold, boolean shared) {
         Latch latch = held.get(key);
         if (latch != null && latch.exclusive == hold) {
             return;
@@ -52,7 +52,7 @@ public final class KeyLatches {
         held.put(key, shared ? new Latch(null, latch == null ? 1 : latch.shared + 1) : new Latch(hold, 0));
     }
 
-    public void release(byte[] key, boolean shared) {
+    void release(byte[] key, boolean shared) {
         if (!shared) {
             held.remove(key);
             return;
@@ -102,7 +102,7 @@ public final class KeyLatches {
         return null;
     }
 
-    public void clear() {
+    void clear() {
         held.clear();
     }
 }

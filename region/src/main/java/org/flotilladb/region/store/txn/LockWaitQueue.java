@@ -17,7 +17,7 @@ import org.flotilladb.region.store.common.RegionErrors;
  * A release hands the key to the first command that takes it, and passes over the others that need the same lock
  * (docs/internals/transactions.md). Used by the loop alone.
  */
-public final class LockWaitQueue {
+final class LockWaitQueue {
     private static final int MAX_PARKED = 20_000;
 
     /** The commands that wait for one key, by their tickets. */
@@ -49,7 +49,7 @@ public final class LockWaitQueue {
     private int count;
 
     /** @param resume executes a command again after its key was released or its time is over */
-    public LockWaitQueue(
+    LockWaitQueue(
             RegionLeader leader,
             KeyLatches latches,
             MemoryLocks locks,
@@ -62,12 +62,12 @@ public final class LockWaitQueue {
         this.resume = resume;
     }
 
-    public boolean isEmpty() {
+    boolean isEmpty() {
         return count == 0;
     }
 
     /** Lets a command wait until the key is released, at most until {@code deadlineNs}. */
-    public void park(PendingCommand command, byte[] key, long deadlineNs) {
+    void park(PendingCommand command, byte[] key, long deadlineNs) {
         command.wait = null;
         add(command, key, deadlineNs, 0);
     }
@@ -76,7 +76,7 @@ public final class LockWaitQueue {
      * Like {@link #park}, for the exclusive lock of another transaction. If this closes a deadlock cycle, the youngest
      * transaction gets an error.
      */
-    public void parkForLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
+    void parkForLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
         PendingCommand earlier = command.request.hasLockKeys() ? earlierRequest(startTs, key) : null;
         if (earlier != null) {
             // The client has repeated its request, to find out whether the leader still has it. The new request takes
@@ -93,7 +93,7 @@ public final class LockWaitQueue {
     }
 
     /** Like {@link #parkForLock}, if the lock or the request may be a shared one. Each release wakes the command. */
-    public void parkForAnyLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
+    void parkForAnyLock(long holderStartTs, PendingCommand command, long startTs, byte[] key, long deadlineNs) {
         if (add(command, key, deadlineNs, 0)) {
             lockWaits.begin(this, command, startTs, holderStartTs);
         }
@@ -181,14 +181,14 @@ public final class LockWaitQueue {
     }
 
     /** Whether the first command in the queue of a key needs the key exclusively. */
-    public boolean isExclusiveRequestFirst(byte[] key) {
+    boolean isExclusiveRequestFirst(byte[] key) {
         KeyQueue queue = waiting.get(key);
         Map.Entry<Long, PendingCommand> first = queue == null ? null : queue.others.firstEntry();
         return first != null && first.getValue().exclusive && queue.contenders.lowerKey(first.getKey()) == null;
     }
 
     /** Executes the commands that a released key may let continue, in the order of their arrival. */
-    public void wake(byte[] key) {
+    void wake(byte[] key) {
         KeyQueue queue = waiting.get(key);
         if (queue == null) {
             return;
@@ -236,12 +236,12 @@ public final class LockWaitQueue {
     }
 
     /** Wakes all commands that wait for other keys than these. */
-    public void wakeAllExcept(Predicate<byte[]> kept) {
+    void wakeAllExcept(Predicate<byte[]> kept) {
         removeAll(find(command -> !kept.test(command.waitKey))).forEach(resume);
     }
 
     /** Removes and returns the lock requests of a transaction for these keys, or for all keys if the list is empty. */
-    public List<PendingCommand> removeLockRequests(long startTs, List<byte[]> keys) {
+    List<PendingCommand> removeLockRequests(long startTs, List<byte[]> keys) {
         List<PendingCommand> dropped = new ArrayList<>(lockRequests.getOrDefault(startTs, List.of()));
         if (!keys.isEmpty()) {
             dropped.removeIf(command -> keys.stream().noneMatch(key -> Arrays.equals(key, command.waitKey)));
@@ -253,7 +253,7 @@ public final class LockWaitQueue {
      * Executes the commands whose time is over once more. They respond with the state that they find. So do the
      * contenders that a release has passed over: the lock may now be a stored one, whose owner their clients must check.
      */
-    public void expire(long nowNs) {
+    void expire(long nowNs) {
         if (isEmpty()) {
             return;
         }
@@ -269,7 +269,7 @@ public final class LockWaitQueue {
     }
 
     /** Removes and returns all commands. */
-    public List<PendingCommand> drain() {
+    List<PendingCommand> drain() {
         return removeAll(find(command -> true));
     }
 

@@ -16,7 +16,7 @@ import org.flotilladb.proto.MutationKind;
  * correct: prewrite compares versions with the for_update_ts of each key. All locks of a transaction expire together,
  * unless its client renews them. Used by the loop only.
  */
-public final class MemoryLocks {
+final class MemoryLocks {
     /** A transaction with all its locks in this Region. */
     private static final class Owner {
         private final long startTs;
@@ -37,7 +37,7 @@ public final class MemoryLocks {
      * The start timestamp of another transaction that holds the key, or 0. An expired lock counts until {@link #expire}
      * releases it, so that waiting transactions come first.
      */
-    public long holder(byte[] key, long startTs) {
+    long holder(byte[] key, long startTs) {
         if (locks.isEmpty()) {
             return 0;
         }
@@ -45,7 +45,7 @@ public final class MemoryLocks {
         return owner == null || owner.startTs == startTs ? 0 : owner.startTs;
     }
 
-    public LockInfo info(byte[] key) {
+    LockInfo info(byte[] key) {
         Owner owner = locks.get(key);
         return LockInfo.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
@@ -57,7 +57,7 @@ public final class MemoryLocks {
     }
 
     /** The first lock on a key with the prefix, or null. */
-    public LockInfo firstWithPrefix(byte[] prefix) {
+    LockInfo firstWithPrefix(byte[] prefix) {
         byte[] key = locks.ceilingKey(prefix);
         boolean matches = key != null
                 && key.length >= prefix.length
@@ -66,7 +66,7 @@ public final class MemoryLocks {
     }
 
     /** Locks a key that no other transaction holds. */
-    public void acquire(byte[] key, byte[] primary, long startTs, long expiresNs) {
+    void acquire(byte[] key, byte[] primary, long startTs, long expiresNs) {
         Owner owner = owners.computeIfAbsent(startTs, start -> new Owner(start, primary));
         owner.expiresNs = Math.max(owner.expiresNs, expiresNs);
         owner.keys.add(key);
@@ -74,7 +74,7 @@ public final class MemoryLocks {
     }
 
     /** Extends the locks of a transaction and returns their number. */
-    public int renew(long startTs, long expiresNs) {
+    int renew(long startTs, long expiresNs) {
         Owner owner = owners.get(startTs);
         if (owner == null) {
             return 0;
@@ -84,7 +84,7 @@ public final class MemoryLocks {
     }
 
     /** Returns whether the transaction held the key. */
-    public boolean release(byte[] key, long startTs) {
+    boolean release(byte[] key, long startTs) {
         if (locks.isEmpty()) {
             return false;
         }
@@ -105,7 +105,7 @@ public final class MemoryLocks {
     }
 
     /** Releases all locks of the transaction and returns their keys. */
-    public List<byte[]> releaseAll(long startTs) {
+    List<byte[]> releaseAll(long startTs) {
         Owner owner = owners.remove(startTs);
         if (owner == null) {
             return List.of();
@@ -115,7 +115,7 @@ public final class MemoryLocks {
     }
 
     /** Releases expired locks and returns their keys. */
-    public List<byte[]> expire(long nowNs) {
+    List<byte[]> expire(long nowNs) {
         List<Long> expired = new ArrayList<>();
         for (Owner owner : owners.values()) {
             if (owner.expiresNs <= nowNs) {
@@ -128,17 +128,17 @@ public final class MemoryLocks {
     }
 
     /** Releases the locks on all keys that do not match. */
-    public void releaseAllExcept(Predicate<byte[]> kept) {
+    void releaseAllExcept(Predicate<byte[]> kept) {
         List<byte[]> gone = new ArrayList<>(locks.keySet());
         gone.removeIf(kept);
         gone.forEach(key -> remove(key, locks.get(key)));
     }
 
-    public int size() {
+    int size() {
         return locks.size();
     }
 
-    public void clear() {
+    void clear() {
         locks.clear();
         owners.clear();
     }

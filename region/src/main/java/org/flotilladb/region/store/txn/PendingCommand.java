@@ -1,14 +1,25 @@
 package org.flotilladb.region.store.txn;
 
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
+import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.RegionErrors;
 
 /**
  * A request to a Region with its response callback. A command that waits for a latch or a lock is in a
  * {@link LockWaitQueue} queue.
  */
 public final class PendingCommand {
+    /** How long a command waits for a lock in the data store, before the client has to check the transaction status. */
+    static final long CHECK_STATUS_AFTER_NS = 50_000_000L;
+
+    /** The same after a check has found that the transaction is alive. */
+    private static final long CHECK_STATUS_AGAIN_NS = 500_000_000L;
+
     public final RegionRequest request;
     public final Consumer<RegionResponse> answer;
     public final long arrivedNs;
@@ -21,7 +32,7 @@ public final class PendingCommand {
     /** The number of releases of that key before the command last ran. */
     long releasesSeen;
     /** Whether the command needs the key exclusively, so that shared holders block it. */
-    public boolean exclusive;
+    boolean exclusive;
     /** When the command stops waiting for a lock. {@link Long#MAX_VALUE} for a latch: every latch is released soon. */
     long waitDeadlineNs;
     /** The current or last wait for a lock, or null. */
@@ -38,16 +49,36 @@ public final class PendingCommand {
     }
 
     /** Whether the last wait of the command was for the lock of a transaction. */
-    public boolean hasWaitedForLock() {
+    boolean hasWaitedForLock() {
         return wait != null;
     }
 
-    /** Since when the command is blocked by a lock of that transaction in the data store. */
-    public long blockedSinceNs(long holderStartTs, long nowNs) {
+    /** Rejects a command whose key is not in the Region. Returns whether it did. */
+    boolean rejectOutside(Region region, byte[] key) {
+        if (RegionData.contains(region, key)) {
+            return false;
+        }
+        answer.accept(RegionErrors.keyNotInRegion(key, region));
+        return true;
+    }
+
+    long[] bypass() {
+        List<Long> starts = request.getContext().getBypassStartsList();
+        long[] result = new long[starts.size()];
+        for (int i = 0; i < result.length; i++) {
+            result[i] = starts.get(i);
+        }
+        Arrays.sort(result);
+        return result;
+    }
+
+    /** The time at which the client has to check the status of the transaction that holds a lock. */
+    long statusCheckNs(long holderStartTs, List<Long> checkedStartTs, long nowNs) {
         if (blockedBy != holderStartTs) {
             blockedBy = holderStartTs;
             blockedSinceNs = nowNs;
         }
-        return blockedSinceNs;
+        return blockedSinceNs
+                + (checkedStartTs.contains(holderStartTs) ? CHECK_STATUS_AGAIN_NS : CHECK_STATUS_AFTER_NS);
     }
 }

@@ -2,7 +2,7 @@ package org.flotilladb.region.store.txn;
 
 import org.flotilladb.proto.Region;
 
-/** What the lock waits of a Region need to know about its leader. Called by the loop alone. */
+/** What the transactions of a Region need to know about its leader. Called by the loop alone. */
 public interface RegionLeader {
     Region region();
 

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
@@ -13,12 +13,11 @@ import org.flotilladb.proto.ValidateResponse;
 import org.flotilladb.proto.WriteConflict;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore.KvSnapshot;
+import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.ReadConflictCheck;
 import org.flotilladb.region.store.mvcc.ReadConflictCheck.Finding;
-import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * Checks for the commit of a serializable transaction that its reads still have the same result at the commit
@@ -32,11 +31,11 @@ final class ReadValidation {
     /** The number of ranges in one request. */
     static final int MAX_RANGES = 4096;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final RegionTransactions txn;
+    private final StoreResources store;
 
-    ReadValidation(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    ReadValidation(RegionTransactions txn, StoreResources store) {
+        this.txn = txn;
         this.store = store;
     }
 
@@ -47,14 +46,14 @@ final class ReadValidation {
                     RegionErrors.busy("a request may contain " + MAX_RANGES + " read ranges, but has " + reads.size()));
             return true;
         }
-        byte[] regionEnd = peer.region().getEnd().toByteArray();
+        byte[] regionEnd = txn.region().getEnd().toByteArray();
         for (ReadRange read : reads) {
             byte[] start = read.getStart().toByteArray();
             byte[] end = read.getEnd().toByteArray();
             boolean within = regionEnd.length == 0 || (end.length > 0 && Arrays.compareUnsigned(end, regionEnd) <= 0);
             boolean backward = end.length > 0 && Arrays.compareUnsigned(start, end) > 0;
-            if (!peer.contains(start) || !within || backward) {
-                command.answer.accept(RegionErrors.keyNotInRegion(start, peer.region()));
+            if (!RegionData.contains(txn.region(), start) || !within || backward) {
+                command.answer.accept(RegionErrors.keyNotInRegion(start, txn.region()));
                 return true;
             }
         }
@@ -67,30 +66,29 @@ final class ReadValidation {
             return;
         }
         if (!store.failPoints().hit("validation-max-ts-not-raised")) {
-            peer.raiseMaxTs(request.getCommitTs());
+            txn.raiseMaxTs(request.getCommitTs());
         }
         byte[] hiding = hiding(request.getReadsList(), request.getStartTs(), request.getCommitTs());
         if (hiding != null) {
-            peer.waitQueue.park(command, hiding, Long.MAX_VALUE);
+            txn.waitQueue.park(command, hiding, Long.MAX_VALUE);
             return;
         }
         ValidateResponse.Builder answer = ValidateResponse.newBuilder();
         try (KvSnapshot snapshot = store.data().snapshot()) {
-            ReadConflictCheck check =
-                    check(snapshot, request.getStartTs(), request.getCommitTs(), CommandExecutor.bypass(command));
+            ReadConflictCheck check = check(snapshot, request.getStartTs(), request.getCommitTs(), command.bypass());
             look(check, request, answer);
         }
         boolean latched = answer.hasLocked()
-                && peer.latches.holds(answer.getLocked().getKey().toByteArray());
+                && txn.latches.holds(answer.getLocked().getKey().toByteArray());
         if (latched) {
-            peer.waitQueue.park(command, answer.getLocked().getKey().toByteArray(), Long.MAX_VALUE);
+            txn.waitQueue.park(command, answer.getLocked().getKey().toByteArray(), Long.MAX_VALUE);
             return;
         }
         command.answer.accept(
-                peer.leaseHolds()
+                txn.leader.leaseHolds()
                         ? RegionResponse.newBuilder().setValidate(answer).build()
                         : RegionErrors.notReady(
-                                "the lease of Region " + peer.region().getId() + " has expired"));
+                                "the lease of Region " + txn.region().getId() + " has expired"));
     }
 
     private ReadConflictCheck check(KvReader reader, long startTs, long commitTs, long[] bypass) {
@@ -130,7 +128,7 @@ final class ReadValidation {
             return null;
         }
         for (ReadRange read : reads) {
-            byte[] key = peer.latches.firstHiding(
+            byte[] key = txn.latches.firstHiding(
                     read.getStart().toByteArray(), read.getEnd().toByteArray(), commitTs, startTs);
             if (key != null) {
                 return key;
@@ -156,7 +154,7 @@ final class ReadValidation {
             return Verdict.UNCHANGED;
         }
         if (!store.failPoints().hit("validation-max-ts-not-raised")) {
-            peer.raiseMaxTs(commitTs - 1);
+            txn.raiseMaxTs(commitTs - 1);
         }
         byte[] hiding = hiding(request.getReadsList(), request.getStartTs(), commitTs);
         if (hiding != null) {
@@ -168,7 +166,7 @@ final class ReadValidation {
                     check.look(read.getStart().toByteArray(), read.getEnd().toByteArray());
             if (found.locked() != null) {
                 byte[] key = found.locked().getKey().toByteArray();
-                return peer.latches.holds(key)
+                return txn.latches.holds(key)
                         ? new Verdict(key, null)
                         : refusal(KeyError.newBuilder().setLocked(found.locked()));
             }

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -14,14 +14,9 @@ import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.Pair;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
-import org.flotilladb.region.store.replica.PeerFences;
-import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
-import org.flotilladb.region.store.txn.KeyLatches;
-import org.flotilladb.region.store.txn.LatchedKey;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * One execution of a prewrite request or of a one-phase commit. The checks and the proposal are one step of the loop,
@@ -36,8 +31,9 @@ final class PrewriteCommand {
      */
     private static final long YIELD_NS = 50_000_000L;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final RegionTransactions txn;
+    private final CommandLog log;
+    private final StoreResources store;
     private final ReadValidation validation;
     private final PendingCommand command;
     private final PrewriteRequest request;
@@ -57,8 +53,14 @@ final class PrewriteCommand {
      */
     private record Write(Mutation mutation, Pair newest, boolean mayBeLocked) {}
 
-    PrewriteCommand(RegionPeer peer, StoreContext store, ReadValidation validation, PendingCommand command) {
-        this.peer = peer;
+    PrewriteCommand(
+            RegionTransactions txn,
+            CommandLog log,
+            StoreResources store,
+            ReadValidation validation,
+            PendingCommand command) {
+        this.txn = txn;
+        this.log = log;
         this.store = store;
         this.validation = validation;
         this.command = command;
@@ -66,7 +68,7 @@ final class PrewriteCommand {
         this.startTs = request.getStartTs();
         this.nowNs = store.clock().nanoTime();
         this.lockDeadlineNs = command.arrivedNs + request.getWaitMs() * 1_000_000L;
-        this.data = peer.commandReader();
+        this.data = txn.reader();
         this.keys = new ArrayList<>(request.getMutationsCount());
         this.remaining = new ArrayList<>(request.getMutationsCount());
     }
@@ -117,7 +119,7 @@ final class PrewriteCommand {
         byte[] before = null;
         for (Mutation mutation : request.getMutationsList()) {
             byte[] key = mutation.getKey().toByteArray();
-            if (CommandExecutor.rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return false;
             }
             String why = invalid(before, key, mutation);
@@ -126,13 +128,13 @@ final class PrewriteCommand {
             }
             before = key;
             boolean shared = LockRecord.isShared(mutation.getKind());
-            if (peer.latches.blocks(key, shared)) {
+            if (txn.latches.blocks(key, shared)) {
                 command.exclusive = !shared;
-                peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return false;
             }
-            if (shared && nowNs < command.arrivedNs + YIELD_NS && peer.waitQueue.isExclusiveRequestFirst(key)) {
-                peer.waitQueue.park(command, key, command.arrivedNs + YIELD_NS);
+            if (shared && nowNs < command.arrivedNs + YIELD_NS && txn.waitQueue.isExclusiveRequestFirst(key)) {
+                txn.waitQueue.park(command, key, command.arrivedNs + YIELD_NS);
                 return false;
             }
             keys.add(new LatchedKey(key, shared));
@@ -156,7 +158,7 @@ final class PrewriteCommand {
 
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
-        BitSet areNew = peer.commandReader().findNewKeys(keys);
+        BitSet areNew = txn.reader().findNewKeys(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
@@ -192,21 +194,21 @@ final class PrewriteCommand {
      */
     private boolean checkFences() {
         return remaining.isEmpty()
-                || !peer.fences.rejects(request.getPlannedList())
+                || !txn.fences.rejects(txn.region(), request.getPlannedList())
                 || end(KeyError.newBuilder().setRefused(PeerFences.REJECTION));
     }
 
     private boolean checkMemoryLocks() {
         for (LatchedKey held : keys) {
-            long holder = held.shared() ? 0 : peer.memoryLocks.holder(held.key(), startTs);
+            long holder = held.shared() ? 0 : txn.memoryLocks.holder(held.key(), startTs);
             if (holder == 0) {
                 continue;
             }
             if (nowNs >= lockDeadlineNs) {
                 answer.clear();
-                return end(KeyError.newBuilder().setLocked(peer.memoryLocks.info(held.key())));
+                return end(KeyError.newBuilder().setLocked(txn.memoryLocks.info(held.key())));
             }
-            peer.waitQueue.parkForLock(holder, command, startTs, held.key(), lockDeadlineNs);
+            txn.waitQueue.parkForLock(holder, command, startTs, held.key(), lockDeadlineNs);
             return false;
         }
         return true;
@@ -231,14 +233,13 @@ final class PrewriteCommand {
 
     /** Waits some time for a lock in the data store, before the client has to check the transaction status. */
     private boolean waitsFor(long holderStartTs, Mutation mutation, byte[] key) {
-        long lookNs = Math.min(
-                lockDeadlineNs,
-                CommandExecutor.statusCheckNs(command, holderStartTs, request.getLookedIntoList(), nowNs));
+        long lookNs =
+                Math.min(lockDeadlineNs, command.statusCheckNs(holderStartTs, request.getLookedIntoList(), nowNs));
         if (nowNs >= lookNs) {
             return false;
         }
         command.exclusive = !LockRecord.isShared(mutation.getKind());
-        peer.waitQueue.parkForAnyLock(holderStartTs, command, startTs, key, lookNs);
+        txn.waitQueue.parkForAnyLock(holderStartTs, command, startTs, key, lookNs);
         return true;
     }
 
@@ -257,10 +258,10 @@ final class PrewriteCommand {
         byte[] primary = request.getPrimary().toByteArray();
         if (keys.stream().anyMatch(key -> Arrays.equals(key.key(), primary))) {
             // Reads that found the primary missing have ignored the other locks of this transaction.
-            minCommitTs = Math.max(minCommitTs, peer.maxTs() + 1);
+            minCommitTs = Math.max(minCommitTs, txn.maxTs() + 1);
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
-        keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
+        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (Write write : remaining) {
             MvccCommands.prewrite(write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, writes);
@@ -274,8 +275,8 @@ final class PrewriteCommand {
      */
     private void lockForAsyncCommit() {
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
-        long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(peer.maxTs());
+        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(txn.maxTs());
         hold.commitTs = store.failPoints().hit("async-latches-invisible") ? KeyLatches.INVISIBLE : minCommitTs;
         byte[] primary = request.getPrimary().toByteArray();
         MvccCommands.Writes writes = new MvccCommands.Writes();
@@ -285,7 +286,7 @@ final class PrewriteCommand {
             MvccCommands.prewrite(
                     write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, writes);
         }
-        answer.setHasWaiters(!peer.waitQueue.isEmpty());
+        answer.setHasWaiters(!txn.waitQueue.isEmpty());
         // After a merge, a repeated request can have keys that were locked before.
         propose(writes, keys, answer.setMinCommitTs(Math.max(minCommitTs, answer.getMinCommitTs())));
     }
@@ -295,11 +296,11 @@ final class PrewriteCommand {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
-        long commitTs = commitTs(peer.maxTs());
+        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        long commitTs = commitTs(txn.maxTs());
         ReadValidation.Verdict verdict = validation.validate(request, commitTs);
         if (verdict != ReadValidation.Verdict.UNCHANGED) {
-            keys.forEach(key -> peer.latches.release(key.key(), key.shared()));
+            txn.unlatch(keys);
             waitOrReject(verdict);
             return;
         }
@@ -331,7 +332,7 @@ final class PrewriteCommand {
     private void propose(MvccCommands.Writes writes, List<LatchedKey> held, PrewriteResponse.Builder response) {
         boolean bringRows =
                 !request.getMakesRoom() && request.getMutationsList().stream().anyMatch(PrewriteCommand::bringsRow);
-        peer.proposals.propose(
+        log.propose(
                 command,
                 writes,
                 bringRows,
@@ -343,14 +344,14 @@ final class PrewriteCommand {
     /** Lets the command wait or rejects it, because its reads have changed or depend on another transaction. */
     private void waitOrReject(ReadValidation.Verdict verdict) {
         if (verdict.waitsFor() != null) {
-            peer.waitQueue.park(command, verdict.waitsFor(), Long.MAX_VALUE);
+            txn.waitQueue.park(command, verdict.waitsFor(), Long.MAX_VALUE);
             return;
         }
         PrewriteResponse refusal = verdict.refusal();
         boolean locked = refusal.getErrorsCount() > 0 && refusal.getErrors(0).hasLocked();
-        long lookNs = command.arrivedNs + CommandExecutor.CHECK_STATUS_AFTER_NS;
+        long lookNs = command.arrivedNs + PendingCommand.CHECK_STATUS_AFTER_NS;
         if (locked && nowNs < lookNs) {
-            peer.waitQueue.park(
+            txn.waitQueue.park(
                     command, refusal.getErrors(0).getLocked().getKey().toByteArray(), lookNs);
         } else {
             command.answer.accept(

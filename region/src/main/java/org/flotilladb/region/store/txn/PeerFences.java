@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.replica;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
@@ -6,14 +6,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import org.flotilladb.proto.Fence;
-import org.flotilladb.proto.LockInfo;
-import org.flotilladb.proto.RaiseFenceRequest;
-import org.flotilladb.proto.RaiseFenceResponse;
 import org.flotilladb.proto.Region;
-import org.flotilladb.proto.RegionEntry;
-import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * The schema fences of a Region. A fence rejects writes of transactions that were planned before the fence was raised.
@@ -28,19 +22,16 @@ public final class PeerFences {
 
     public static final String REJECTION = "a DDL statement has changed a table that the transaction writes";
 
-    private final RegionPeer peer;
     private final FailPoints failPoints;
     /** The fences that this leader has proposed. They may not be applied yet. */
     private final List<Fence> proposed = new ArrayList<>();
 
-    PeerFences(RegionPeer peer, FailPoints failPoints) {
-        this.peer = peer;
+    PeerFences(FailPoints failPoints) {
         this.failPoints = failPoints;
     }
 
     /** Whether a fence was raised after one of these plans was made. */
-    public boolean rejects(List<Fence> plans) {
-        Region region = peer.region();
+    boolean rejects(Region region, List<Fence> plans) {
         for (int i = 0; i < plans.size(); i++) {
             Fence plan = plans.get(i);
             if (plan.getTimestamp() < region.getFencedBefore()
@@ -62,31 +53,12 @@ public final class PeerFences {
         return false;
     }
 
-    public void raise(PendingCommand command, RaiseFenceRequest request) {
-        Fence fence = request.getFence();
-        RegionResponse done = RegionResponse.newBuilder()
-                .setRaiseFence(
-                        RaiseFenceResponse.newBuilder().setNext(peer.region().getEnd()))
-                .build();
-        if (isCovered(fence, peer.region())) {
-            command.answer.accept(done);
-            return;
-        }
-        LockInfo locked = request.getUnlessLocked()
-                ? peer.memoryLocks.firstWithPrefix(fence.getPrefix().toByteArray())
-                : null;
-        if (locked != null) {
-            command.answer.accept(RegionResponse.newBuilder()
-                    .setRaiseFence(RaiseFenceResponse.newBuilder().setLocked(locked))
-                    .build());
-            return;
-        }
-        proposed.removeIf(each -> isCovered(each, peer.region()));
+    void proposes(Region region, Fence fence) {
+        proposed.removeIf(each -> isCovered(each, region));
         proposed.add(fence);
-        peer.proposals.proposeUnlatched(command, RegionEntry.newBuilder().setRaiseFence(fence), done);
     }
 
-    private static boolean isCovered(Fence fence, Region region) {
+    static boolean isCovered(Fence fence, Region region) {
         return fence.getTimestamp() <= region.getFencedBefore()
                 || region.getFencesList().stream()
                         .anyMatch(each -> each.getPrefix().equals(fence.getPrefix())
@@ -101,18 +73,17 @@ public final class PeerFences {
     // ---- the Region's record ---------------------------------------------------------------------------------------
 
     /** The record with one more fence. */
-    static Region raised(Region region, Fence fence) {
+    public static Region raised(Region region, Fence fence) {
         return with(region, List.of(fence), 0);
     }
 
     /** The record without the fences that the safe point has made unnecessary. */
-    static Region trimmed(Region region) {
+    public static Region trimmed(Region region) {
         return region.getFencesCount() == 0 ? region : with(region, List.of(), 0);
     }
 
-    /** The Regions after a split, with the fences of this one. */
-    List<Region> afterSplit(List<Region> parts) {
-        Region old = peer.region();
+    /** The Regions after a split, with the fences of the old one. */
+    public static List<Region> afterSplit(Region old, List<Region> parts, FailPoints failPoints) {
         return failPoints.hit("fence-lost-by-split")
                 ? parts
                 : parts.stream()
@@ -121,7 +92,7 @@ public final class PeerFences {
     }
 
     /** The Region after a merge, with the fences of both Regions. */
-    Region afterMerge(Region merged, Region source) {
+    public static Region afterMerge(Region merged, Region source, FailPoints failPoints) {
         return failPoints.hit("fence-lost-by-merge")
                 ? merged
                 : with(merged, source.getFencesList(), source.getFencedBefore());

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -18,6 +18,8 @@ import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.txn.ScanPages;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves reads at a timestamp for other processes on the calling thread, so that they do not wait for an fsync of the loop.
@@ -27,10 +29,10 @@ import org.flotilladb.region.store.replica.RegionPeer;
 public final class TimestampRequests {
     private final PeersByKey peers;
     private final LocalReads reader;
-    private final ProgramScans programScans;
+    private final @Nullable ProgramScans programScans;
 
     /** @param programs null if scans return their rows also when they have a program */
-    public TimestampRequests(PeersByKey peers, LocalReads reader, RowProgram.Loader programs) {
+    public TimestampRequests(PeersByKey peers, LocalReads reader, RowProgram.@Nullable Loader programs) {
         this.peers = peers;
         this.reader = reader;
         this.programScans = programs == null ? null : new ProgramScans(reader, programs);
@@ -60,7 +62,7 @@ public final class TimestampRequests {
     }
 
     /** Returns null if the loop must execute the read. */
-    public RegionResponse tryAnswer(RegionRequest read) {
+    public @Nullable RegionResponse tryAnswer(RegionRequest read) {
         byte[] key = keyOf(read).toByteArray();
         RegionPeer peer = peers.find(key);
         if (peer == null || !isAddressed(peer, read.getContext())) {
@@ -85,7 +87,7 @@ public final class TimestampRequests {
                 && region.getEpoch().getRangeVersion() == context.getEpoch().getRangeVersion();
     }
 
-    private RegionResponse get(byte[] key, long readTs) {
+    private @Nullable RegionResponse get(byte[] key, long readTs) {
         Read read = reader.get(key, readTs);
         if (read == Read.NOT_SERVED || read.locked() != null) {
             return null;
@@ -98,7 +100,7 @@ public final class TimestampRequests {
     }
 
     /** The other keys may be in any Region that this Store leads. Each is checked like a read of its own. */
-    private RegionResponse getAll(RegionPeer peer, BatchGetRequest request) {
+    private @Nullable RegionResponse getAll(RegionPeer peer, BatchGetRequest request) {
         BatchGetResponse.Builder response = BatchGetResponse.newBuilder();
         int own = request.getKeysCount();
         int done = 0;
@@ -123,7 +125,7 @@ public final class TimestampRequests {
                 .build();
     }
 
-    private RegionResponse scan(RegionPeer peer, RegionRequest read) {
+    private @Nullable RegionResponse scan(RegionPeer peer, RegionRequest read) {
         ScanRequest request = read.getScan();
         byte[] end = ScanPages.endInRegion(request, peer.region());
         if (read.hasRowProgram() && programScans != null) {

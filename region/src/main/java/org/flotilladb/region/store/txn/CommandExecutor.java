@@ -1,10 +1,11 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
 import org.flotilladb.proto.CheckStatusRequest;
@@ -12,12 +13,16 @@ import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.CommitResponse;
 import org.flotilladb.proto.Family;
+import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.GetRequest;
 import org.flotilladb.proto.GetResponse;
 import org.flotilladb.proto.HeartbeatRequest;
 import org.flotilladb.proto.HeartbeatResponse;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.KeyValue;
+import org.flotilladb.proto.LockInfo;
+import org.flotilladb.proto.RaiseFenceRequest;
+import org.flotilladb.proto.RaiseFenceResponse;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
@@ -36,38 +41,35 @@ import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.blocks.RowSnapshot;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.LockLister;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
-import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
-import org.flotilladb.region.store.txn.KeyLatches;
-import org.flotilladb.region.store.txn.LatchedKey;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
- * Executes the commands of a Region. Each command first checks the latches of its keys. Its checks and its proposal are
- * one step of the loop, so no other command runs between them. Used by the loop alone, on a leader that serves.
+ * Executes the commands of transactions. Each command first checks the latches of its keys. Its checks and its proposal
+ * are one step of the loop, so no other command runs between them. Used by the loop alone, on a leader that serves.
  */
 public final class CommandExecutor {
-    /** How long a command waits for a lock in the data store, before the client has to check the transaction status. */
-    static final long CHECK_STATUS_AFTER_NS = 50_000_000L;
-    /** The same after a check has found that the transaction is alive. */
-    private static final long CHECK_STATUS_AGAIN_NS = 500_000_000L;
 
     private static final int RESOLVE_BATCH = 1024;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final RegionTransactions txn;
+    private final CommandLog log;
+    private final LongPredicate allowsRemoval;
+    private final StoreResources store;
     private final ReadValidation validation;
     private final LockCommands locks;
 
-    public CommandExecutor(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    /** @param allowsRemoval whether the rows of a range that was dropped at a timestamp may be deleted */
+    public CommandExecutor(RegionTransactions txn, CommandLog log, LongPredicate allowsRemoval, StoreResources store) {
+        this.txn = txn;
+        this.log = log;
+        this.allowsRemoval = allowsRemoval;
         this.store = store;
-        this.validation = new ReadValidation(peer, store);
-        this.locks = new LockCommands(peer, store);
+        this.validation = new ReadValidation(txn, store);
+        this.locks = new LockCommands(txn, store);
     }
 
     public void run(PendingCommand command) {
@@ -77,7 +79,7 @@ public final class CommandExecutor {
             case GET -> get(command, request.getGet());
             case BATCH_GET -> batchGet(command, request.getBatchGet());
             case SCAN -> scan(command, request.getScan());
-            case PREWRITE -> new PrewriteCommand(peer, store, validation, command).run();
+            case PREWRITE -> new PrewriteCommand(txn, log, store, validation, command).run();
             case COMMIT -> commit(command, request.getCommit());
             case ROLLBACK -> rollback(command, request.getRollback());
             case CHECK_STATUS -> checkStatus(command, request.getCheckStatus());
@@ -89,61 +91,29 @@ public final class CommandExecutor {
                 answerRead(
                         command,
                         RegionResponse.newBuilder()
-                                .setListLocks(LockLister.page(store.data(), peer.region(), request.getListLocks())));
+                                .setListLocks(LockLister.page(store.data(), txn.region(), request.getListLocks())));
             case REMOVE_RANGE -> removeRange(command, request.getRemoveRange());
-            case RAISE_FENCE -> peer.fences.raise(command, request.getRaiseFence());
+            case RAISE_FENCE -> raiseFence(command, request.getRaiseFence());
             case VALIDATE -> validation.validate(command, request.getValidate());
-            case SPLIT -> peer.configChanges.proposeSplit(command, request.getSplit());
-            case CHANGE_PEERS -> peer.configChanges.proposeChange(command, request.getChangePeers());
-            case TRANSFER_LEADER -> peer.configChanges.transferLeader(command, request.getTransferLeader());
-            case PREPARE_MERGE -> peer.mergeState.prepare(command, request.getPrepareMerge());
-            case COMMIT_MERGE -> peer.mergeState.commit(command, request.getCommitMerge());
-            case REFUSE_MERGE -> peer.mergeState.refuse(command, request.getRefuseMerge());
-            case CHECK_REGION -> store.health().check(peer, command.answer);
-            case SNAPSHOT_CHUNK, READ_NEWEST, COMMAND_NOT_SET -> command.answer.accept(RegionErrors.unknownRequest());
+            default -> command.answer.accept(RegionErrors.unknownRequest());
         }
-    }
-
-    /** Rejects a command whose key is not in the Region. Returns whether it did. */
-    static boolean rejectOutside(RegionPeer peer, PendingCommand command, byte[] key) {
-        if (peer.contains(key)) {
-            return false;
-        }
-        command.answer.accept(RegionErrors.keyNotInRegion(key, peer.region()));
-        return true;
-    }
-
-    static long[] bypass(PendingCommand command) {
-        List<Long> starts = command.request.getContext().getBypassStartsList();
-        long[] result = new long[starts.size()];
-        for (int i = 0; i < result.length; i++) {
-            result[i] = starts.get(i);
-        }
-        Arrays.sort(result);
-        return result;
-    }
-
-    /** The time at which the client has to check the status of the transaction that holds a lock. */
-    static long statusCheckNs(PendingCommand command, long holderStartTs, List<Long> checkedStartTs, long nowNs) {
-        return command.blockedSinceNs(holderStartTs, nowNs)
-                + (checkedStartTs.contains(holderStartTs) ? CHECK_STATUS_AGAIN_NS : CHECK_STATUS_AFTER_NS);
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------
 
     private void get(PendingCommand command, GetRequest request) {
         byte[] key = request.getKey().toByteArray();
-        if (rejectOutside(peer, command, key)) {
+        if (command.rejectOutside(txn.region(), key)) {
             return;
         }
-        peer.raiseMaxTs(request.getReadTs());
+        txn.raiseMaxTs(request.getReadTs());
         if (hides(key, request.getReadTs())) {
-            peer.waitQueue.park(command, key, Long.MAX_VALUE);
+            txn.waitQueue.park(command, key, Long.MAX_VALUE);
             return;
         }
-        Read read = peer.commandReader().get(key, request.getReadTs(), bypass(command));
-        if (read.locked() != null && peer.latches.holds(key)) {
-            peer.waitQueue.park(command, key, Long.MAX_VALUE);
+        Read read = txn.reader().get(key, request.getReadTs(), command.bypass());
+        if (read.locked() != null && txn.latches.holds(key)) {
+            txn.waitQueue.park(command, key, Long.MAX_VALUE);
             return;
         }
         GetResponse.Builder answer = GetResponse.newBuilder();
@@ -156,7 +126,7 @@ public final class CommandExecutor {
     }
 
     private boolean hides(byte[] key, long readTs) {
-        return peer.latches.hides(key, readTs) && !store.failPoints().hit("latches-unseen");
+        return txn.latches.hides(key, readTs) && !store.failPoints().hit("latches-unseen");
     }
 
     /**
@@ -166,8 +136,8 @@ public final class CommandExecutor {
      */
     private void answerRead(PendingCommand command, long readTs, RegionResponse.Builder response) {
         if (command.request.getContext().getClosesTimestamp()) {
-            peer.raiseMaxTs(readTs);
-            response.setClosedIndex(peer.group().node().lastIndex());
+            txn.raiseMaxTs(readTs);
+            response.setClosedIndex(log.lastIndex());
         }
         answerRead(command, response);
     }
@@ -176,31 +146,31 @@ public final class CommandExecutor {
     private void answerRead(PendingCommand command, RegionResponse.Builder response) {
         store.counters().timestampRead();
         command.answer.accept(
-                peer.leaseHolds()
+                txn.leader.leaseHolds()
                         ? response.build()
                         : RegionErrors.notReady(
-                                "the lease of Region " + peer.region().getId() + " has expired"));
+                                "the lease of Region " + txn.region().getId() + " has expired"));
     }
 
     private void batchGet(PendingCommand command, BatchGetRequest request) {
-        peer.raiseMaxTs(request.getReadTs());
-        long[] bypass = bypass(command);
+        txn.raiseMaxTs(request.getReadTs());
+        long[] bypass = command.bypass();
         int bytes = 0;
         int lookedUp = 0;
         BatchGetResponse.Builder answer = BatchGetResponse.newBuilder();
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
-            if (rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
             if (hides(key, request.getReadTs())) {
-                peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
-            Read read = peer.commandReader().get(key, request.getReadTs(), bypass);
+            Read read = txn.reader().get(key, request.getReadTs(), bypass);
             if (read.locked() != null) {
-                if (peer.latches.holds(key)) {
-                    peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                if (txn.latches.holds(key)) {
+                    txn.waitQueue.park(command, key, Long.MAX_VALUE);
                     return;
                 }
                 answer.setLocked(read.locked());
@@ -222,8 +192,8 @@ public final class CommandExecutor {
 
     private void scan(PendingCommand command, ScanRequest request) {
         byte[] start = request.getStart().toByteArray();
-        byte[] end = ScanPages.endInRegion(request, peer.region());
-        byte[] regionStart = peer.region().getStart().toByteArray();
+        byte[] end = ScanPages.endInRegion(request, txn.region());
+        byte[] regionStart = txn.region().getStart().toByteArray();
         if (Arrays.compareUnsigned(start, regionStart) < 0) {
             start = regionStart;
         }
@@ -231,10 +201,10 @@ public final class CommandExecutor {
             answerRead(command, RegionResponse.newBuilder().setScan(ScanResponse.getDefaultInstance()));
             return;
         }
-        peer.raiseMaxTs(request.getReadTs());
-        byte[] hiding = peer.latches.firstHiding(start, end, request.getReadTs());
+        txn.raiseMaxTs(request.getReadTs());
+        byte[] hiding = txn.latches.firstHiding(start, end, request.getReadTs());
         if (hiding != null && !store.failPoints().hit("latches-unseen")) {
-            peer.waitQueue.park(command, hiding, Long.MAX_VALUE);
+            txn.waitQueue.park(command, hiding, Long.MAX_VALUE);
             return;
         }
         Page page;
@@ -245,13 +215,13 @@ public final class CommandExecutor {
                     ScanPages.maxRowsInLoop(command.request),
                     ScanPages.maxBytes(request),
                     request.getReadTs(),
-                    bypass(command));
+                    command.bypass());
         }
         if (request.getKeysOnly()) {
             page = ScanPages.withoutValues(page);
         }
-        if (page.locked() != null && peer.latches.holds(page.locked().getKey().toByteArray())) {
-            peer.waitQueue.park(command, page.locked().getKey().toByteArray(), Long.MAX_VALUE);
+        if (page.locked() != null && txn.latches.holds(page.locked().getKey().toByteArray())) {
+            txn.waitQueue.park(command, page.locked().getKey().toByteArray(), Long.MAX_VALUE);
             return;
         }
         answerRead(command, request.getReadTs(), RegionResponse.newBuilder().setScan(ScanPages.response(page)));
@@ -264,12 +234,12 @@ public final class CommandExecutor {
         List<LatchedKey> keys = new ArrayList<>(requested.size());
         for (ByteString each : requested) {
             byte[] key = each.toByteArray();
-            if (rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return null;
             }
-            if (peer.latches.blocks(key, false)) {
+            if (txn.latches.blocks(key, false)) {
                 command.exclusive = true;
-                peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return null;
             }
             keys.add(new LatchedKey(key, false));
@@ -291,8 +261,8 @@ public final class CommandExecutor {
             return;
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
-        keys.forEach(key -> peer.latches.acquire(key.key(), hold, key.shared()));
-        peer.proposals.propose(command, writes, false, startTs, keys, response);
+        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        log.propose(command, writes, false, startTs, keys, response);
     }
 
     private void commit(PendingCommand command, CommitRequest request) {
@@ -301,15 +271,15 @@ public final class CommandExecutor {
         List<LockRecord> locks = new ArrayList<>(request.getKeysCount());
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
-            if (rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
             // Commits may release shared locks concurrently. All writers of a table share one key.
             LockRecord lock = MvccCommands.ownLock(store.data(), key, startTs);
             boolean shared = lock != null && LockRecord.isShared(lock.kind());
-            if (peer.latches.blocks(key, shared)) {
+            if (txn.latches.blocks(key, shared)) {
                 command.exclusive = !shared;
-                peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
             keys.add(new LatchedKey(key, shared));
@@ -400,7 +370,7 @@ public final class CommandExecutor {
             // No lock exists that could hold the pushed timestamp. A later prewrite of this primary takes it from
             // max_ts.
             // Only a leader with a lease knows that the primary is still missing.
-            peer.raiseMaxTs(request.getCallerTs());
+            txn.raiseMaxTs(request.getCallerTs());
             answerRead(command, RegionResponse.newBuilder().setCheckStatus(answer));
             return;
         }
@@ -415,13 +385,31 @@ public final class CommandExecutor {
                 RegionResponse.newBuilder().setCheckStatus(answer).build());
     }
 
+    private void heartbeat(PendingCommand command, HeartbeatRequest request) {
+        List<LatchedKey> keys = latchable(command, List.of(request.getPrimary()));
+        if (keys == null) {
+            return;
+        }
+        MvccCommands.Writes writes = new MvccCommands.Writes();
+        long ttlMs = MvccCommands.heartbeat(
+                store.data(), keys.get(0).key(), request.getStartTs(), request.getTtlMs(), writes);
+        HeartbeatResponse.Builder answer =
+                HeartbeatResponse.newBuilder().setFound(ttlMs >= 0).setTtlMs(Math.max(0, ttlMs));
+        proposeLatched(
+                command,
+                request.getStartTs(),
+                keys,
+                writes,
+                RegionResponse.newBuilder().setHeartbeat(answer).build());
+    }
+
     /**
      * Finds the remaining locks of a transaction, many at once. The scan starts where the client has found one of them:
      * there may be many deleted locks before it, and to skip them costs as much as to read them.
      */
     private List<ByteString> remainingLocks(ResolveLockRequest request) {
-        Region region = peer.region();
-        boolean within = peer.contains(request.getFrom().toByteArray());
+        Region region = txn.region();
+        boolean within = RegionData.contains(txn.region(), request.getFrom().toByteArray());
         ByteString from = within ? request.getFrom() : region.getStart();
         List<ByteString> found = new ArrayList<>();
         addLocks(found, from, region.getEnd(), request.getStartTs());
@@ -475,10 +463,10 @@ public final class CommandExecutor {
                         .build());
     }
 
-    // ---- dropped ranges --------------------------------------------------------------------------------------------
+    // ---- dropped ranges and fences ---------------------------------------------------------------------------------
 
     private void removeRange(PendingCommand command, RemoveRangeRequest request) {
-        if (rejectOutside(peer, command, request.getStart().toByteArray())) {
+        if (command.rejectOutside(txn.region(), request.getStart().toByteArray())) {
             return;
         }
         byte[] end = request.getEnd().toByteArray();
@@ -488,8 +476,8 @@ public final class CommandExecutor {
                     "invalid REMOVE_RANGE: drop_ts must be above 0 and start must be below end"));
             return;
         }
-        Region region = peer.region();
-        if (!peer.safePoint.allowsRemoval(request.getDropTs())) {
+        Region region = txn.region();
+        if (!allowsRemoval.test(request.getDropTs())) {
             command.answer.accept(RegionErrors.notReady(
                     "the safe point of Region " + region.getId() + " is below the timestamp of the drop"));
             return;
@@ -504,27 +492,32 @@ public final class CommandExecutor {
                 .setRemoveRange(RemoveRangeResponse.newBuilder().setNext(reaches ? region.getEnd() : ByteString.EMPTY))
                 .build();
         if (RegionData.hasRows(store.data(), part)) {
-            peer.proposals.proposeUnlatched(command, RegionEntry.newBuilder().setRemoveRange(part), done);
+            log.proposeUnlatched(command, RegionEntry.newBuilder().setRemoveRange(part), done);
         } else {
             command.answer.accept(done);
         }
     }
 
-    private void heartbeat(PendingCommand command, HeartbeatRequest request) {
-        List<LatchedKey> keys = latchable(command, List.of(request.getPrimary()));
-        if (keys == null) {
+    private void raiseFence(PendingCommand command, RaiseFenceRequest request) {
+        Fence fence = request.getFence();
+        RegionResponse done = RegionResponse.newBuilder()
+                .setRaiseFence(
+                        RaiseFenceResponse.newBuilder().setNext(txn.region().getEnd()))
+                .build();
+        if (PeerFences.isCovered(fence, txn.region())) {
+            command.answer.accept(done);
             return;
         }
-        MvccCommands.Writes writes = new MvccCommands.Writes();
-        long ttlMs = MvccCommands.heartbeat(
-                store.data(), keys.get(0).key(), request.getStartTs(), request.getTtlMs(), writes);
-        HeartbeatResponse.Builder answer =
-                HeartbeatResponse.newBuilder().setFound(ttlMs >= 0).setTtlMs(Math.max(0, ttlMs));
-        proposeLatched(
-                command,
-                request.getStartTs(),
-                keys,
-                writes,
-                RegionResponse.newBuilder().setHeartbeat(answer).build());
+        LockInfo locked = request.getUnlessLocked()
+                ? txn.memoryLocks.firstWithPrefix(fence.getPrefix().toByteArray())
+                : null;
+        if (locked != null) {
+            command.answer.accept(RegionResponse.newBuilder()
+                    .setRaiseFence(RaiseFenceResponse.newBuilder().setLocked(locked))
+                    .build());
+            return;
+        }
+        txn.fences.proposes(txn.region(), fence);
+        log.proposeUnlatched(command, RegionEntry.newBuilder().setRaiseFence(fence), done);
     }
 }

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.read;
 
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
@@ -12,6 +12,8 @@ import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.RowProgram;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.txn.ScanPages;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves scans with a {@link RowProgram} on the calling thread. The program receives the pages of ordinary local reads, so it sees only
@@ -40,6 +42,7 @@ final class ProgramScans {
      * @param end of the part of the range that is in the Region
      * @param hasSameRange whether the Region still has the range that the client knows
      */
+    @Nullable
     RegionResponse tryAnswer(RegionRequest request, byte[] end, BooleanSupplier hasSameRange) {
         RowProgram program;
         try {
@@ -59,7 +62,7 @@ final class ProgramScans {
     }
 
     /** Returns the key from which the program has not seen the rows, or null at the end. */
-    private byte[] run(RowProgram program, ScanRequest scan, byte[] start, byte[] end) {
+    private byte @Nullable [] run(RowProgram program, ScanRequest scan, byte[] start, byte[] end) {
         int rowsLeft = scan.getLimit() <= 0 ? MAX_ROWS : Math.min(scan.getLimit(), MAX_ROWS);
         int pageRows = Math.min(program.pageRows(), PAGE_ROWS);
         long bytesLeft = MAX_BYTES;

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -16,7 +16,7 @@ import org.flotilladb.region.runtime.LocalReads.Page;
 
 /** Limits the size of scan results, and converts them to responses. */
 public final class ScanPages {
-    static final int MAX_BYTES = 4 << 20;
+    public static final int MAX_BYTES = 4 << 20;
     private static final int MAX_ROWS = 4096;
     private static final int MAX_ROWS_FOR_PROGRAM = 512;
 
@@ -43,7 +43,7 @@ public final class ScanPages {
     }
 
     /** The lower one of the ends of a scan and of a Region. An empty end means the end of the key space. */
-    static byte[] endInRegion(ScanRequest request, Region region) {
+    public static byte[] endInRegion(ScanRequest request, Region region) {
         ByteString end = request.getEnd();
         boolean isCut = !region.getEnd().isEmpty()
                 && (end.isEmpty()

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.command;
+package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -13,27 +13,23 @@ import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.proto.UnlockKeysResponse;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.WriteRecord;
-import org.flotilladb.region.store.replica.PeerFences;
-import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
-import org.flotilladb.region.store.txn.LockWaitQueue;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * Executes the commands on locks in the leader's memory. A command that finds a key locked waits in
  * {@link LockWaitQueue}. Used by the loop alone, on a leader that serves.
  */
 final class LockCommands {
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final RegionTransactions txn;
+    private final StoreResources store;
 
-    LockCommands(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    LockCommands(RegionTransactions txn, StoreResources store) {
+        this.txn = txn;
         this.store = store;
     }
 
@@ -46,26 +42,26 @@ final class LockCommands {
         long nowNs = store.clock().nanoTime();
         long deadlineNs = command.arrivedNs + request.getWaitMs() * 1_000_000L;
         LockKeysResponse.Builder answer = LockKeysResponse.newBuilder();
-        if (peer.fences.rejects(request.getPlannedList())) {
+        if (txn.fences.rejects(txn.region(), request.getPlannedList())) {
             // The transaction could not commit. A DDL statement that has found no locks relies on this check.
             answerLocks(command, answer.addErrors(KeyError.newBuilder().setRefused(PeerFences.REJECTION)));
             return;
         }
-        peer.raiseMaxTs(request.getForUpdateTs());
+        txn.raiseMaxTs(request.getForUpdateTs());
         List<Pair> versions = new ArrayList<>(request.getKeysCount());
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
-            if (CommandExecutor.rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
-            if (peer.latches.blocks(key, false)) {
+            if (txn.latches.blocks(key, false)) {
                 command.exclusive = true;
-                peer.waitQueue.park(command, key, Long.MAX_VALUE);
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
-            Pair version = MvccCommands.newest(peer.commandReader(), key);
+            Pair version = MvccCommands.newest(txn.reader(), key);
             versions.add(version);
-            long holder = peer.memoryLocks.holder(key, startTs);
+            long holder = txn.memoryLocks.holder(key, startTs);
             // The check reads all versions since the start of the transaction. So a command that remains in the queue
             // has it only on arrival, and before it gets the lock.
             boolean waitsAgain = holder != 0 && command.hasWaitedForLock();
@@ -85,15 +81,14 @@ final class LockCommands {
                 waitForHolder(command, key, startTs, holder, nowNs, deadlineNs);
                 return;
             }
-            byte[] locked = peer.commandReader().get(KvStore.Family.LOCK, MvccKeys.prefix(key));
+            byte[] locked = txn.reader().get(KvStore.Family.LOCK, MvccKeys.prefix(key));
             if (locked != null) {
                 LockRecord lock = LockRecord.decode(locked);
                 if (lock.startTs() != startTs) {
                     long lookNs = Math.min(
-                            deadlineNs,
-                            CommandExecutor.statusCheckNs(command, lock.startTs(), request.getLookedIntoList(), nowNs));
+                            deadlineNs, command.statusCheckNs(lock.startTs(), request.getLookedIntoList(), nowNs));
                     if (nowNs < lookNs) {
-                        peer.waitQueue.parkForLock(lock.startTs(), command, startTs, key, lookNs);
+                        txn.waitQueue.parkForLock(lock.startTs(), command, startTs, key, lookNs);
                     } else {
                         answerLocks(
                                 command, answer.addErrors(KeyError.newBuilder().setLocked(lock.info(key))));
@@ -106,11 +101,11 @@ final class LockCommands {
         for (int i = 0; i < versions.size(); i++) {
             ByteString each = request.getKeys(i);
             byte[] key = each.toByteArray();
-            peer.memoryLocks.acquire(key, request.getPrimary().toByteArray(), startTs, expiresNs);
+            txn.memoryLocks.acquire(key, request.getPrimary().toByteArray(), startTs, expiresNs);
             Pair newest = versions.get(i);
             long newestTs = newest == null ? 0 : MvccKeys.commitTs(newest.key());
             answer.setNewestCommitTs(Math.max(answer.getNewestCommitTs(), newestTs));
-            long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(peer.commandReader(), key, newest);
+            long changedTs = newestTs <= startTs ? newestTs : MvccCommands.changedTs(txn.reader(), key, newest);
             answer.setUnchangedSince(Math.max(answer.getUnchangedSince(), changedTs + 1));
             byte[] value = newest != null && (request.getReadsNewest() || newestTs <= request.getForUpdateTs())
                     ? valueOf(key, newest)
@@ -126,7 +121,7 @@ final class LockCommands {
     private byte[] valueOf(byte[] key, Pair newest) {
         byte[] record = newest.value();
         if (WriteRecord.isLock(record) || WriteRecord.isLarge(record)) {
-            return peer.commandReader()
+            return txn.reader()
                     .get(key, MvccKeys.commitTs(newest.key()), MvccReader.NO_BYPASS)
                     .value();
         }
@@ -139,10 +134,10 @@ final class LockCommands {
             answerLocks(
                     command,
                     LockKeysResponse.newBuilder()
-                            .setHolder(peer.memoryLocks.info(key))
+                            .setHolder(txn.memoryLocks.info(key))
                             .setTimedOut(true));
         } else {
-            peer.waitQueue.parkForLock(holder, command, startTs, key, deadlineNs);
+            txn.waitQueue.parkForLock(holder, command, startTs, key, deadlineNs);
         }
     }
 
@@ -150,31 +145,30 @@ final class LockCommands {
         long expiresNs = store.clock().nanoTime() + request.getTtlMs() * 1_000_000L;
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
-            if (CommandExecutor.rejectOutside(peer, command, key)) {
+            if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
             if (isFree(key, request.getStartTs())) {
-                peer.memoryLocks.acquire(key, request.getPrimary().toByteArray(), request.getStartTs(), expiresNs);
+                txn.memoryLocks.acquire(key, request.getPrimary().toByteArray(), request.getStartTs(), expiresNs);
             }
         }
         answerLocks(
-                command,
-                LockKeysResponse.newBuilder().setHeld(peer.memoryLocks.renew(request.getStartTs(), expiresNs)));
+                command, LockKeysResponse.newBuilder().setHeld(txn.memoryLocks.renew(request.getStartTs(), expiresNs)));
     }
 
     /**
      * Whether a lost lock may be acquired again: no other transaction has the key, and this transaction has not ended.
      */
     private boolean isFree(byte[] key, long startTs) {
-        return !peer.latches.blocks(key, false)
-                && peer.memoryLocks.holder(key, startTs) == 0
-                && peer.commandReader().get(KvStore.Family.LOCK, MvccKeys.prefix(key)) == null
-                && !hasEnded(key, startTs, MvccCommands.newest(peer.commandReader(), key));
+        return !txn.latches.blocks(key, false)
+                && txn.memoryLocks.holder(key, startTs) == 0
+                && txn.reader().get(KvStore.Family.LOCK, MvccKeys.prefix(key)) == null
+                && !hasEnded(key, startTs, MvccCommands.newest(txn.reader(), key));
     }
 
     /** Whether the key has a record that the transaction has committed or was rolled back. */
     private boolean hasEnded(byte[] key, long startTs, Pair newest) {
-        MvccCommands.Outcome outcome = MvccCommands.outcome(peer.commandReader(), key, startTs, newest);
+        MvccCommands.Outcome outcome = MvccCommands.outcome(txn.reader(), key, startTs, newest);
         return outcome.committed() || outcome.rolledBack();
     }
 
@@ -187,21 +181,21 @@ final class LockCommands {
         List<byte[]> keys = new ArrayList<>(request.getKeysCount());
         request.getKeysList().forEach(key -> keys.add(key.toByteArray()));
         // A request that still waits for one of these locks must not get it later.
-        peer.waitQueue
+        txn.waitQueue
                 .removeLockRequests(startTs, keys)
                 .forEach(late -> answerLocks(late, LockKeysResponse.newBuilder().setTimedOut(true)));
         List<byte[]> released = new ArrayList<>();
         if (keys.isEmpty()) {
-            released.addAll(peer.memoryLocks.releaseAll(startTs));
+            released.addAll(txn.memoryLocks.releaseAll(startTs));
         }
         for (byte[] key : keys) {
-            if (peer.memoryLocks.release(key, startTs)) {
+            if (txn.memoryLocks.release(key, startTs)) {
                 released.add(key);
             }
         }
         command.answer.accept(RegionResponse.newBuilder()
                 .setUnlockKeys(UnlockKeysResponse.getDefaultInstance())
                 .build());
-        released.forEach(peer.waitQueue::wake);
+        released.forEach(txn.waitQueue::wake);
     }
 }
