@@ -25,7 +25,7 @@ final class LeaderTransfer {
             left.add(placement);
         }
         for (RegionPeer peer : peers) {
-            if (leads(peer.group()) && peer.group().transferToLongestLog(peer.witness::hasRows, nowNs)) {
+            if (leads(peer.group()) && peer.group().transferToLongestLog(peer.witness()::hasRows, nowNs)) {
                 left.add(peer.group());
             }
         }

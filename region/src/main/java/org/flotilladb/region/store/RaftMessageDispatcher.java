@@ -198,8 +198,8 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
         if (wire.getIsThere() || isInvalid(peer.group(), message, nowNs)) {
             return null;
         }
-        peer.liveness.heard(peer.region(), message.from(), wire.getFromStore(), nowNs);
-        peer.liveness.hasApplied(message.from(), wire.getEpoch());
+        peer.liveness().heard(peer.region(), message.from(), wire.getFromStore(), nowNs);
+        peer.liveness().hasApplied(message.from(), wire.getEpoch());
         if (message.type() == MessageType.SNAP) {
             regions.intake().handleOffer(peer, wire, message);
             return null;
@@ -378,7 +378,7 @@ final class RaftMessageDispatcher implements ReplicaRegistry.Notices, ReplicaHea
         if (message.type() == MessageType.SNAP) {
             regions.outgoing().sent(IncomingSnapshots.parse(message).getId(), message.to());
         }
-        gather(peer.liveness.storeOf(peer.region(), message.to()), wire);
+        gather(peer.liveness().storeOf(peer.region(), message.to()), wire);
     }
 
     private void gather(long toStore, GroupMessage.Builder wire) {

@@ -211,7 +211,7 @@ final class RoundProcessor {
         for (RaftGroup group : ready) {
             RegionPeer peer = group.groupId() == PlacementGroup.GROUP_ID ? null : regions.get(group.groupId());
             if (peer != null) {
-                peer.reads.publish();
+                peer.reads().publish();
             }
         }
     }

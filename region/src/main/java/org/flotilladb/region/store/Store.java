@@ -60,6 +60,7 @@ import org.flotilladb.region.store.read.NewestRequests;
 import org.flotilladb.region.store.read.TimestampRequests;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.replica.ReplicaReads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -379,12 +380,13 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     /** Requests a replica lease, because a local read found none. */
-    private void wantLease(RegionPeer peer) {
+    private void wantLease(ReplicaReads reads) {
         boolean allowed = cluster.clusterVersion() >= ClusterVersion.REPLICA_READS;
         if (allowed && !settings.isWitness() && loop.queued() < settings.maxQueued()) {
             loop.submit(() -> {
-                if (regions.get(peer.region().getId()) == peer && !peer.removed()) {
-                    peer.reads.requestLease();
+                RegionPeer peer = regions.get(reads.region().getId());
+                if (peer != null && peer.reads() == reads && !peer.removed()) {
+                    reads.requestLease();
                     touch(peer.group());
                 }
             });

@@ -2,7 +2,6 @@ package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -47,14 +46,12 @@ import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
-import org.flotilladb.raft.Snapshot;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.group.StateMachine;
-import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -69,20 +66,19 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.blocks.BlockStore;
-import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
-import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
 import org.flotilladb.region.store.replica.AdjacentRegions;
-import org.flotilladb.region.store.replica.ConsistencyChecker;
+import org.flotilladb.region.store.replica.ClusterDirectory;
+import org.flotilladb.region.store.replica.DiskSpaceGuard;
+import org.flotilladb.region.store.replica.PeerHost;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.WaitForGraph;
 import org.junit.jupiter.api.Named;
@@ -138,7 +134,20 @@ class RegionPeerTest {
             context.logs,
             blocks,
             context.counters);
-    private final RegionPeer peer = new RegionPeer(context, REGION, 1);
+    private final RegionPeer peer = new RegionPeer(
+            REGION,
+            1,
+            resources,
+            context,
+            new RegionPeer.Shared(
+                    context,
+                    storeId -> false,
+                    new NoNeighbours(),
+                    context.health,
+                    new DiskSpaceGuard(resources.settings(), context::addressOf, storeId -> false),
+                    context.readStates,
+                    context.lockWaits,
+                    null));
 
     private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {
         throw e;
@@ -147,8 +156,10 @@ class RegionPeerTest {
     @Test
     void splitWaitsUntilMajorityHasAppliedPreviousChange() {
         serve();
-        peer.liveness.hasApplied(
-                2, peer.region().getEpoch().toBuilder().setConfVersion(0).build());
+        peer.liveness()
+                .hasApplied(
+                        2,
+                        peer.region().getEpoch().toBuilder().setConfVersion(0).build());
         assertTrue(requestSplit().get(0).getError().hasBusy());
         split();
     }
@@ -164,7 +175,6 @@ class RegionPeerTest {
             // A notice of the removal deletes the rows without an applied entry.
             KvBatch batch = blocks.batch();
             peer.remove(REGION, 0, 0, batch);
-            RegionData.delete(batch, REGION);
             blocks.write(batch);
             assertEquals(1, rows.scan(KEY, null, false, 10, 1000).rows().size());
         }
@@ -277,7 +287,7 @@ class RegionPeerTest {
 
     private static final class NoNeighbours implements AdjacentRegions {
         @Override
-        public RegionPeer peer(long regionId) {
+        public Region record(long regionId) {
             return null;
         }
 
@@ -292,7 +302,7 @@ class RegionPeerTest {
         }
 
         @Override
-        public void changed(RegionPeer source) {}
+        public void changed(long regionId) {}
 
         @Override
         public boolean isReady(CommitMergeRequest merge) {
@@ -303,18 +313,14 @@ class RegionPeerTest {
         public void merge(CommitMergeRequest merge, KvBatch batch) {}
 
         @Override
-        public void merged(RegionPeer target, Region before, List<Long> sourceIds) {}
+        public void merged(long regionId, Region before, List<Long> sourceIds) {}
     }
 
-    /** The context of a Store with one peer. */
-    private final class OneRegion implements StoreContext {
-        @Override
-        public VersionPruner pruner() {
-            return null;
-        }
+    /** A Store with one peer. */
+    private final class OneRegion implements PeerHost, ClusterDirectory {
 
         @Override
-        public void wroteWithoutLog(RegionPeer writer) {
+        public void wroteWithoutLog(long regionId) {
             throw new AssertionError("a Region with replicas needs its log");
         }
 
@@ -322,62 +328,18 @@ class RegionPeerTest {
         final StoreCounters counters = new StoreCounters();
         final ReadStates readStates = new ReadStates();
         final List<LockWaitsRequest.Builder> reports = new ArrayList<>();
-        final WaitForGraph lockWaits = new WaitForGraph(reports::add, counters, FailPoints.OFF, 0);
+        final WaitForGraph lockWaits =
+                new WaitForGraph((waits, answer) -> reports.add(waits), counters, FailPoints.OFF, 0);
         final ReplicaHealth health = new ReplicaHealth(
                 StoreSettings.of(1, List.of("s101"), SETTINGS, false), clock, null, null, logs, data, counters);
         LongConsumer asksForTimestamp;
 
         @Override
-        public Clock clock() {
-            return clock;
-        }
-
-        @Override
-        public LeaseClock leases() {
-            return leases;
-        }
-
-        @Override
-        public BlockStore data() {
-            return blocks;
-        }
-
-        @Override
-        public ReadStates readStates() {
-            return readStates;
-        }
-
-        @Override
-        public LogMemory logMemory() {
-            return new LogMemory(LogMemory.DEFAULT_MAX_BYTES);
-        }
-
-        @Override
-        public LogStore logs() {
-            return logs;
-        }
-
-        @Override
-        public void awaitsLease(RegionPeer each) {}
-
-        @Override
-        public boolean isUnresponsive(long storeId) {
-            return false;
-        }
-
-        @Override
-        public GroupSettings groupSettings() {
-            return SETTINGS;
-        }
+        public void awaitsLease(long regionId) {}
 
         @Override
         public long storeId() {
             return 101;
-        }
-
-        @Override
-        public long nextSeed() {
-            return 3;
         }
 
         @Override
@@ -396,20 +358,15 @@ class RegionPeerTest {
         }
 
         @Override
-        public String writeRejection(Region region, long bytes, boolean bringsRows) {
-            return null;
-        }
-
-        @Override
         public void freshTimestamp(LongConsumer callback) {
             asksForTimestamp = callback;
         }
 
         @Override
-        public void report(RegionPeer reported) {}
+        public void report(long regionId) {}
 
         @Override
-        public void split(RegionPeer split, List<Region> created, boolean wasLeader) {}
+        public void split(long regionId, List<Region> created, boolean wasLeader) {}
 
         @Override
         public boolean isCreatedBySplit(Region created) {
@@ -417,45 +374,7 @@ class RegionPeerTest {
         }
 
         @Override
-        public Snapshot snapshotOf(RegionPeer asked, long minIndex) {
-            return null;
-        }
-
-        @Override
-        public void writeTombstone(RegionPeer removed, Region without, long index, long term, KvBatch batch) {}
-
-        @Override
-        public void removed(RegionPeer removed) {}
-
-        @Override
-        public WaitForGraph lockWaits() {
-            return lockWaits;
-        }
-
-        @Override
-        public AdjacentRegions adjacentRegions() {
-            return new NoNeighbours();
-        }
-
-        @Override
-        public ConsistencyChecker health() {
-            return health;
-        }
-
-        @Override
-        public StoreResources resources() {
-            return resources;
-        }
-
-        @Override
-        public StoreCounters counters() {
-            return counters;
-        }
-
-        @Override
-        public FailPoints failPoints() {
-            return FailPoints.OFF;
-        }
+        public void removed(long regionId) {}
     }
 
     /** Runs rounds of both peers until no messages are left. */
@@ -508,7 +427,7 @@ class RegionPeerTest {
 
     /** Elects the peer. It requests a timestamp, which it needs before it serves, and does not receive it yet. */
     private void elect() {
-        peer.start(false);
+        peer.start(false, 3, new LogMemory(LogMemory.DEFAULT_MAX_BYTES), index -> null);
         for (int i = 0; i < 100 && !peer.group().node().isLeader(); i++) {
             tick();
         }
@@ -603,7 +522,7 @@ class RegionPeerTest {
 
     private void split() {
         // The Store would take this from the peer's messages, which bypass it here.
-        peer.liveness.hasApplied(2, peer.region().getEpoch());
+        peer.liveness().hasApplied(2, peer.region().getEpoch());
         requestSplit();
         settle();
         assertEquals(ByteString.copyFrom(SPLIT_AT), peer.region().getEnd());
@@ -877,9 +796,9 @@ class RegionPeerTest {
         elect();
         peer.close("the disk has failed");
         context.asksForTimestamp.accept(100);
-        peer.servingState.retryTimestamp();
+        peer.tick(leases.nowNs());
         assertSame(Read.NOT_SERVED, reader.get(KEY, 300));
-        assertNull(peer.reads.state());
+        assertNull(peer.reads().state());
     }
 
     @Test
@@ -891,7 +810,10 @@ class RegionPeerTest {
         split();
         assertEquals(
                 RegionError.KindCase.EPOCH_NOT_MATCH, waiting.get(0).getError().getKindCase());
-        assertFalse(peer.txn.needsTicks());
+        List<RegionResponse> renewed = handle(RegionRequest.newBuilder()
+                .setLockKeys(LockKeysRequest.newBuilder().setStartTs(200).setKeep(true)));
+        assertTrue(renewed.get(0).hasLockKeys());
+        assertEquals(0, renewed.get(0).getLockKeys().getHeld());
     }
 
     @Test

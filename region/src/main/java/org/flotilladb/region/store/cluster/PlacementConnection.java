@@ -39,6 +39,7 @@ import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.region.store.replica.ClusterDirectory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * Driver, and sends requests to its leader. Used by the loop alone, except for {@link #storeId},
  * {@link #clusterVersion}, {@link #standing}, {@link #refusal}, {@link #handOverState} and {@link #unansweredHeartbeats}.
  */
-public final class PlacementConnection implements RegionHeartbeatSender.Audience {
+public final class PlacementConnection implements RegionHeartbeatSender.Audience, ClusterDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementConnection.class);
     private static final long REQUEST_TIMEOUT_MS = 2000;
     private static final int MAX_REDIRECTS = 2;

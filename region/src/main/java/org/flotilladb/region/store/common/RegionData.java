@@ -155,6 +155,15 @@ public final class RegionData {
         return value == null ? null : parse(value, Tombstone.parser());
     }
 
+    /** @param index of the committed entry that removed the peer, or 0 if it is unknown */
+    public static Tombstone.Builder newTombstone(long peerId, Region without, long index, long term) {
+        return Tombstone.newBuilder()
+                .setPeerId(peerId)
+                .setConfVersion(without.getEpoch().getConfVersion())
+                .setIndex(index)
+                .setTerm(term);
+    }
+
     /** Replaces a peer's record, and its mark as corrupt, with a tombstone. */
     static void bury(KvBatch batch, long regionId, Tombstone tombstone) {
         batch.delete(Family.META, key('r', regionId));

@@ -115,7 +115,7 @@ public final class QuarantinedPeers {
             if (other.getId() != peer.peerId()
                     && GroupMembership.confState(peer.region()).voters().contains(other.getId())
                     && !alsoCorrupt.contains(other.getId())
-                    && peer.witness.hasRows(other.getId())
+                    && peer.witness().hasRows(other.getId())
                     && peer.group().isInStep(other.getId(), MAX_LAG)) {
                 peer.group().node().transferLeader(other.getId(), clock.nanoTime());
                 return;

@@ -117,7 +117,7 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
 
     /** Returns null if the group accepts no proposal now. */
     private ChecksumVerdict begin(RegionPeer peer) {
-        long index = peer.proposeCheck();
+        long index = peer.proposals().proposeCheck();
         if (index == 0) {
             return null;
         }
@@ -145,9 +145,9 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
                     peer == null
                             ? RegionErrors.notFound(regionId)
                             : peer.serving() ? RegionErrors.notReady("leadership has changed") : peer.notLeaderError());
-        } else if (comparison.isOver(peer.witness.replicas(), corruptPeers(regionId), clock.nanoTime())) {
+        } else if (comparison.isOver(peer.witness().replicas(), corruptPeers(regionId), clock.nanoTime())) {
             running.remove(regionId);
-            CheckRegionResponse outcome = comparison.outcome(peer.witness.replicas());
+            CheckRegionResponse outcome = comparison.outcome(peer.witness().replicas());
             conclude(peer, comparison, outcome);
             comparison.answer(
                     RegionResponse.newBuilder().setCheckRegion(outcome).build());

@@ -88,13 +88,13 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     }
 
     @Override
-    public void check(RegionPeer leader, Consumer<RegionResponse> answer) {
-        checks.check(leader, answer);
+    public void check(long regionId, Consumer<RegionResponse> answer) {
+        checks.check(regions.get(regionId), answer);
     }
 
     @Override
-    public void computeChecksum(RegionPeer peer, long index, long term, KvSnapshot snapshot) {
-        checks.computeChecksum(peer, index, term, snapshot);
+    public void computeChecksum(long regionId, long index, long term, KvSnapshot snapshot) {
+        checks.computeChecksum(regions.get(regionId), index, term, snapshot);
     }
 
     @Override
@@ -132,7 +132,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     @Override
     public void send(RegionPeer from, long toPeer, ReplicaCheck about) {
-        long store = from.liveness.storeOf(from.region(), toPeer);
+        long store = from.liveness().storeOf(from.region(), toPeer);
         notices.sendReplicaCheck(from.region(), from.peerId(), store, toPeer, about);
     }
 
@@ -146,7 +146,8 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     /** The exception is thrown again if no other replica can have the rows. Then the Store stops. */
     @Override
-    public void damaged(RegionPeer peer, StorageException why) {
+    public void damaged(long regionId, StorageException why) {
+        RegionPeer peer = regions.get(regionId);
         if (QuorumCheck.isOnlyVoter(peer.region(), peer.peerId())) {
             throw why;
         }
@@ -216,7 +217,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     public void unreadableToClient(long regionId, long rangeVersion, StorageException why) {
         RegionPeer peer = owner(regionId, rangeVersion, why);
         if (peer != null) {
-            damaged(peer, why);
+            damaged(regionId, why);
         }
     }
 

@@ -42,7 +42,7 @@ public final class ActivePeers {
     public void tick(long nowNs, Consumer<RegionPeer> ticked) {
         for (RegionPeer peer : List.copyOf(peers.values())) {
             peer.tick(nowNs);
-            peer.hibernation.update(nowNs, counters);
+            peer.hibernation().update(nowNs, counters);
             ticked.accept(peer);
             if (!peer.needsTicks()) {
                 remove(peer);

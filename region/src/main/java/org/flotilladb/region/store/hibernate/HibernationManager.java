@@ -109,7 +109,8 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
         for (RegionPeer peer : some) {
             if (!peer.removed() && peer.group().isResting()) {
                 checked.accept(peer);
-                boolean hasMessages = !failPoints.hit("rest-unchecked") && peer.hibernation.check(nowNs, checkEveryNs);
+                boolean hasMessages =
+                        !failPoints.hit("rest-unchecked") && peer.hibernation().check(nowNs, checkEveryNs);
                 if (hasMessages || !peer.group().isResting()) {
                     touch.accept(peer);
                 }

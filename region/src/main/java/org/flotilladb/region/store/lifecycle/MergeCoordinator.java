@@ -22,6 +22,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.RegionPeer;
 
@@ -39,6 +40,7 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     private final ReplicaRegistry regions;
     private final PlacementConnection cluster;
+    private final StoreResources resources;
     private final TreeMap<Long, Prepared> prepared = new TreeMap<>();
     /**
      * Log entries that sources on this Store lack while their targets wait for them, by source. They are applied in the
@@ -65,10 +67,12 @@ public final class MergeCoordinator implements AdjacentRegions {
         }
     }
 
-    MergeCoordinator(ReplicaRegistry regions, PlacementConnection cluster, int maxNamed) {
+    MergeCoordinator(ReplicaRegistry regions, PlacementConnection cluster, StoreResources resources) {
+        this.resources = resources;
         this.regions = regions;
         this.cluster = cluster;
-        this.tracker = new MergedRegionTracker(regions, cluster, maxNamed);
+        this.tracker = new MergedRegionTracker(
+                regions, cluster, resources.settings().members().maxMerged());
     }
 
     void setNotices(ReplicaRegistry.Notices notices) {
@@ -83,7 +87,12 @@ public final class MergeCoordinator implements AdjacentRegions {
     // ---- calls of peers --------------------------------------------------------------------------------------------
 
     @Override
-    public RegionPeer peer(long regionId) {
+    public Region record(long regionId) {
+        RegionPeer peer = peer(regionId);
+        return peer == null ? null : peer.region();
+    }
+
+    private RegionPeer peer(long regionId) {
         RegionPeer peer = regions.get(regionId);
         return peer != null && peer.isInitialized() && !peer.removed() ? peer : null;
     }
@@ -105,7 +114,11 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     @Override
-    public void changed(RegionPeer source) {
+    public void changed(long sourceId) {
+        changed(regions.get(sourceId));
+    }
+
+    void changed(RegionPeer source) {
         Region region = source.region();
         if (!region.hasMerging() || source.removed()) {
             prepared.remove(region.getId());
@@ -131,7 +144,7 @@ public final class MergeCoordinator implements AdjacentRegions {
                     + last.getMerging().getTarget().getId() + " merges Region " + last.getId()
                     + ", which has no peer on this Store");
         }
-        if (regions.context().failPoints().hit("merge-without-catching-up")) {
+        if (resources.failPoints().hit("merge-without-catching-up")) {
             return true;
         }
         boolean applied = source.group().applied() >= last.getMerging().getPrepareIndex()
@@ -155,7 +168,7 @@ public final class MergeCoordinator implements AdjacentRegions {
             if (target != null && !target.isQuarantined()) {
                 regions.health()
                         .damaged(
-                                target,
+                                target.region().getId(),
                                 new StorageException(
                                         StorageException.Kind.DAMAGED_ROWS,
                                         target.group() + " merges a Region whose rows on this Store are damaged"));
@@ -167,8 +180,7 @@ public final class MergeCoordinator implements AdjacentRegions {
             if (source != null) {
                 List<Entry> entries = new ArrayList<>(merge.getEntriesCount());
                 merge.getEntriesList().forEach(entry -> entries.add(RaftMessageCodec.fromProto(entry)));
-                source.group()
-                        .learnCommitted(entries, regions.context().leases().nowNs());
+                source.group().learnCommitted(entries, resources.leases().nowNs());
                 regions.touch(source);
             }
         }
@@ -184,11 +196,11 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     @Override
-    public void merged(RegionPeer target, Region before, List<Long> sourceIds) {
+    public void merged(long targetId, Region before, List<Long> sourceIds) {
         for (long sourceId : sourceIds) {
-            regions.removed(regions.get(sourceId));
+            regions.removed(sourceId);
         }
-        regions.moved(target, before);
+        regions.moved(regions.get(targetId), before);
     }
 
     private void forget(long sourceId) {
@@ -236,10 +248,8 @@ public final class MergeCoordinator implements AdjacentRegions {
             }
         }
         boolean proven = isQuorum(source.region(), merge.confirmations);
-        if (leads
-                && (proven
-                        || (isTimedOut(merge) && regions.context().failPoints().hit("merge-rolled-back-by-time")))) {
-            source.mergeState.rollBack();
+        if (leads && (proven || (isTimedOut(merge) && resources.failPoints().hit("merge-rolled-back-by-time")))) {
+            source.rollBackMerge();
             regions.touch(source);
         }
     }
@@ -275,7 +285,7 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     private boolean isTimedOut(Prepared merge) {
         return merge.ledTicks
-                > (long) TIMEOUT_ELECTIONS * regions.context().groupSettings().electionTicks();
+                > (long) TIMEOUT_ELECTIONS * resources.settings().groups().electionTicks();
     }
 
     /**
@@ -336,7 +346,7 @@ public final class MergeCoordinator implements AdjacentRegions {
      */
     boolean isTargetRemoved(Region source) {
         Region target = source.getMerging().getTarget();
-        Peer there = GroupMembership.onStore(target, regions.context().storeId());
+        Peer there = GroupMembership.onStore(target, cluster.storeId());
         Tombstone tombstone = regions.tombstone(target.getId());
         return there == null || (tombstone != null && tombstone.getPeerId() >= there.getId());
     }
@@ -348,7 +358,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     void removeMergedPeers(Region target) {
         RegionPeer here = regions.get(target.getId());
         boolean stays = regions.hasRegion(target.getId()) && (here == null || !here.removed());
-        if (stays || GroupMembership.onStore(target, regions.context().storeId()) != null) {
+        if (stays || GroupMembership.onStore(target, cluster.storeId()) != null) {
             return;
         }
         // A Region that was merged later may itself name the earlier ones.
@@ -361,23 +371,21 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     private void removeMergedPeers(RegionPeer source, Region last) {
-        KvBatch batch = regions.context().data().batch();
+        KvBatch batch = resources.data().batch();
         source.endAfterMerge();
         RegionData.buryMerged(batch, last, source.peerId());
         if (regions.overlapping(source.region()).isEmpty()) {
             RegionData.delete(batch, source.region());
         }
         forget(source.region().getId());
-        regions.context().data().write(batch);
+        resources.data().write(batch);
         regions.removed(source);
     }
 
     /** The target of a merged Region, if it has a peer on this Store. Otherwise null. */
     public Region successor(long regionId) {
         Region merged = mergedRecord(regionId);
-        RegionPeer target =
-                merged == null ? null : peer(merged.getMerging().getTarget().getId());
-        return target == null ? null : target.region();
+        return merged == null ? null : record(merged.getMerging().getTarget().getId());
     }
 
     /** The last record of a Region that was merged into another one, or null if it was not. */
@@ -391,7 +399,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     /** The peers of Regions that were merged into this one. */
     List<RegionPeer> mergedInto(Region target) {
         List<RegionPeer> found = new ArrayList<>();
-        if (!regions.context().failPoints().hit("merged-source-left")) {
+        if (!resources.failPoints().hit("merged-source-left")) {
             target.getMergedList().forEach(each -> {
                 RegionPeer source = peer(each.getRegionId());
                 if (source != null) {
@@ -406,6 +414,6 @@ public final class MergeCoordinator implements AdjacentRegions {
     void beforeReplaced(RegionPeer source) {
         source.endAfterMerge();
         forget(source.region().getId());
-        regions.context().counters().mergePassed();
+        resources.counters().mergePassed();
     }
 }

@@ -68,7 +68,7 @@ public final class MergedRegionTracker {
     public void check(RegionPeer target, long nowNs) {
         Region region = target.region();
         int old = region.getMergedCount() - maxNamed / 2;
-        if (old <= 0 || target.mergeState.keepsLog()) {
+        if (old <= 0 || target.keepsLog()) {
             pending.remove(region.getId());
             return;
         }
@@ -101,7 +101,7 @@ public final class MergedRegionTracker {
      */
     private void forget(RegionPeer target, long upToVersion, long nowNs) {
         PendingCommand command = new PendingCommand(RegionRequest.getDefaultInstance(), response -> {}, nowNs);
-        target.proposals.propose(command, RegionEntry.newBuilder().setForgetMerged(upToVersion), null);
+        target.proposals().propose(command, RegionEntry.newBuilder().setForgetMerged(upToVersion), null);
         regions.touch(target);
     }
 

@@ -24,6 +24,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.SnapshotChecksum;
+import org.flotilladb.region.store.consistency.StoreReplicas;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.replica.RegionPeer;
 
@@ -100,7 +101,7 @@ public final class OutgoingSnapshots {
     }
 
     /** Creates the requested snapshots. Called between rounds, when the data and the applied indexes match. */
-    public void createRequested(ReplicaRegistry regions) {
+    public void createRequested(StoreReplicas regions) {
         if (wanted.isEmpty()) {
             return;
         }
@@ -118,7 +119,7 @@ public final class OutgoingSnapshots {
                 long index = peer.group().applied();
                 SnapshotOffer offer = SnapshotOffer.newBuilder()
                         .setId(id)
-                        .setStoreId(regions.context().storeId())
+                        .setStoreId(peer.liveness().storeOf(peer.region(), peer.peerId()))
                         .setRegion(peer.region())
                         .build();
                 Snapshot snapshot = new Snapshot(
@@ -148,7 +149,7 @@ public final class OutgoingSnapshots {
     }
 
     /** Drops the snapshots that no peer requests any more. Their receivers need a new offer. */
-    void tick(ReplicaRegistry regions) {
+    void tick(StoreReplicas regions) {
         ticks++;
         List<Offered> idle = new ArrayList<>();
         synchronized (offered) {
@@ -168,7 +169,7 @@ public final class OutgoingSnapshots {
     }
 
     /** Tells a group that a peer has not received its snapshot. */
-    public void reportLost(ReplicaRegistry regions, long regionId, long peerId) {
+    public void reportLost(StoreReplicas regions, long regionId, long peerId) {
         RegionPeer peer = regions.get(regionId);
         if (peer != null) {
             peer.group().node().reportSnapshot(peerId, false);

@@ -15,6 +15,7 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -22,6 +23,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.cluster.PlacementConnection;
+import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreResources;
@@ -30,16 +32,19 @@ import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.consistency.StoreReplicas;
 import org.flotilladb.region.store.hibernate.ActivePeers;
 import org.flotilladb.region.store.hibernate.HibernationManager;
+import org.flotilladb.region.store.mvcc.VersionPruner;
+import org.flotilladb.region.store.replica.DiskSpaceGuard;
+import org.flotilladb.region.store.replica.PeerHost;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.replica.StoreContext;
+import org.flotilladb.region.store.txn.WaitForGraph;
 
 /**
  * The Region peers of a Store. Opens them, creates them after a split, passes time to them, and deletes them after
  * their removal. Used by the loop alone.
  */
-public final class ReplicaRegistry implements StoreReplicas {
+public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     private static final int CHECK_FORGOTTEN_EVERY_TICKS = 10;
 
     /** Sends notices to other Stores that are no Raft messages. A notice may be lost. */
@@ -79,7 +84,9 @@ public final class ReplicaRegistry implements StoreReplicas {
     private final PeersByKey byKey;
     private final Consumer<RaftGroup> touch;
     private final DiskSpaceGuard disk;
-    private final PeerContext context;
+    private final RegionPeer.Shared shared;
+    private final RandomSource random;
+    private final LogMemory logMemory;
     private final PeerLifecycle lifecycle;
     private final OutgoingSnapshots outgoing;
     private final IncomingSnapshots incoming;
@@ -126,15 +133,24 @@ public final class ReplicaRegistry implements StoreReplicas {
         this.hibernation = new HibernationManager(
                 settings.groups(), peers, this::touch, new HibernationStores(), resources.failPoints());
         this.disk = new DiskSpaceGuard(settings, cluster::addressOf, hibernation::isUnresponsive);
-        this.context = new PeerContext(resources, this, cluster, random);
+        this.random = random;
+        this.logMemory = new LogMemory(settings.logs().maxMemoryBytes());
         this.lifecycle = new PeerLifecycle(resources, this, cluster);
-        this.merges = new MergeCoordinator(this, cluster, settings.members().maxMerged());
+        this.merges = new MergeCoordinator(this, cluster, resources);
+        CommitSettings commits = settings.commits();
+        VersionPruner pruner = commits.skipsLog() ? new VersionPruner(resources.data(), commits.oldestReadTs()) : null;
+        long lastWaitId = random.fork("lock waits").nextLong() >>> 8;
+        WaitForGraph lockWaits =
+                new WaitForGraph(cluster::lockWaits, resources.counters(), resources.failPoints(), lastWaitId);
+        this.shared = new RegionPeer.Shared(
+                cluster, hibernation::isUnresponsive, merges, health, disk, new ReadStates(), lockWaits, pruner);
         this.intake = new SnapshotReceiver(
                 this,
                 new SnapshotInstaller(resources.logs(), resources.data(), resources.failPoints()),
                 incoming,
                 byKey,
-                cluster);
+                cluster,
+                resources);
     }
 
     /** Must be called before any peer is opened. */
@@ -144,10 +160,6 @@ public final class ReplicaRegistry implements StoreReplicas {
         lifecycle.setNotices(to);
         merges.setNotices(to);
         intake.setNotices(to);
-    }
-
-    StoreContext context() {
-        return context;
     }
 
     public PeerLifecycle lifecycle() {
@@ -212,8 +224,8 @@ public final class ReplicaRegistry implements StoreReplicas {
         return active.all();
     }
 
-    /** Whether this Store has a peer of the Region, possibly a quarantined one. */
-    boolean hasRegion(long regionId) {
+    @Override
+    public boolean hasRegion(long regionId) {
         return peers.containsKey(regionId) || health.corrupt().get(regionId) != null;
     }
 
@@ -314,13 +326,13 @@ public final class ReplicaRegistry implements StoreReplicas {
 
     /** The states that the peers publish for reads of the newest versions. Any thread. */
     public ReadStates readStates() {
-        return context.readStates();
+        return shared.readStates();
     }
 
     RegionPeer add(Region region, long peerId, boolean afterSplit) {
-        RegionPeer peer = new RegionPeer(context, region, peerId);
+        RegionPeer peer = new RegionPeer(region, peerId, resources, this, shared);
         peers.put(region.getId(), peer);
-        peer.start(afterSplit);
+        peer.start(afterSplit, random.nextLong(), logMemory, index -> outgoing.get(peer, index));
         if (peer.isInitialized()) {
             byKey.add(peer);
             merges.changed(peer);
@@ -329,8 +341,8 @@ public final class ReplicaRegistry implements StoreReplicas {
         return peer;
     }
 
-    /** See {@link StoreContext#isCreatedBySplit}. */
-    boolean isCreatedBySplit(Region created) {
+    @Override
+    public boolean isCreatedBySplit(Region created) {
         long own = ownPeer(created);
         Tombstone tombstone = tombstone(created.getId());
         if (tombstone != null && tombstone.getPeerId() >= own) {
@@ -343,8 +355,9 @@ public final class ReplicaRegistry implements StoreReplicas {
         return present == null || present.peerId() <= own;
     }
 
-    /** Creates the peers of the new Regions after a split. */
-    void split(RegionPeer old, List<Region> created, boolean wasLeader) {
+    @Override
+    public void split(long regionId, List<Region> created, boolean wasLeader) {
+        RegionPeer old = peers.get(regionId);
         if (!created.isEmpty()
                 && old.region().getPeersCount() > 1
                 && !resources.failPoints().hit("split-not-durable")) {
@@ -389,32 +402,37 @@ public final class ReplicaRegistry implements StoreReplicas {
      */
     public void releaseReplicaLeases() {
         for (RegionPeer peer : peers.values()) {
-            if (peer.group() != null && peer.reads.release(resources.leases().nowNs())) {
+            if (peer.group() != null && peer.reads().release(resources.leases().nowNs())) {
                 touch(peer);
             }
         }
     }
 
-    /** Passes a change of a Region to the {@link Watcher}. */
-    void report(RegionPeer peer) {
-        watcher.changed(peer);
+    @Override
+    public void report(long regionId) {
+        // The timestamp of a new leader may arrive after its peer was closed.
+        if (peers.containsKey(regionId)) {
+            watcher.changed(peers.get(regionId));
+        }
     }
 
-    void awaitsLease(RegionPeer peer) {
-        awaitingLease.add(peer.region().getId());
+    @Override
+    public void awaitsLease(long regionId) {
+        awaitingLease.add(regionId);
     }
 
-    void wroteWithoutLog(RegionPeer peer) {
-        unanswered.add(peer);
+    @Override
+    public void wroteWithoutLog(long regionId) {
+        unanswered.add(peers.get(regionId));
     }
 
     /** Answers the writes that needed no log entry. The commands that have waited for their keys may add more. */
     public void answerUnlogged() {
         for (RegionPeer peer = unanswered.poll(); peer != null; peer = unanswered.poll()) {
-            peer.proposals.answerFinished();
+            peer.proposals().answerFinished();
         }
-        if (context.pruner() != null && context.pruner().isDue()) {
-            context.pruner().prune();
+        if (shared.pruner() != null && shared.pruner().isDue()) {
+            shared.pruner().prune();
         }
     }
 
@@ -426,9 +444,9 @@ public final class ReplicaRegistry implements StoreReplicas {
         boolean resumed = false;
         for (long regionId : List.copyOf(awaitingLease)) {
             RegionPeer peer = peers.get(regionId);
-            if (peer == null || !peer.admission.awaitsLease()) {
+            if (peer == null || !peer.awaitsLease()) {
                 awaitingLease.remove(regionId);
-            } else if (peer.admission.resume()) {
+            } else if (peer.resume()) {
                 touch(peer);
                 resumed = true;
             }
@@ -450,6 +468,11 @@ public final class ReplicaRegistry implements StoreReplicas {
         peers.remove(peer.region().getId(), peer);
         active.remove(peer);
         peer.close(reason);
+    }
+
+    @Override
+    public void removed(long regionId) {
+        removed(peers.get(regionId));
     }
 
     /** Ends all use of a peer after its tombstone is visible. Its log is deleted at the end of the round. */
@@ -508,8 +531,8 @@ public final class ReplicaRegistry implements StoreReplicas {
         if (++ticks % CHECK_FORGOTTEN_EVERY_TICKS == 0) {
             lifecycle.checkForgotten(nowNs);
         }
-        if (context.pruner() != null) {
-            context.pruner().prune();
+        if (shared.pruner() != null) {
+            shared.pruner().prune();
         }
         merges.tick();
         incoming.tick();
@@ -517,7 +540,7 @@ public final class ReplicaRegistry implements StoreReplicas {
         health.tick();
         active.tick(nowNs, this::touch);
         // The ticks of the peers have renewed the waits for locks that have changed hands.
-        context.lockWaits().tick();
+        shared.lockWaits().tick();
         StoreSettings settings = resources.settings();
         hibernation.tick(nowNs, peer -> peer.compact(settings.logs().keepAtRest(), settings.members()));
     }

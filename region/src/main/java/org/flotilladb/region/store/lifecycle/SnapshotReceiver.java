@@ -13,6 +13,7 @@ import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -28,6 +29,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
     private final IncomingSnapshots incoming;
     private final PeersByKey byKey;
     private final PlacementConnection cluster;
+    private final StoreResources resources;
     /**
      * The snapshots that the Raft groups were offered in this round, by peer; null once a group has accepted its own.
      */
@@ -40,7 +42,9 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             SnapshotInstaller installer,
             IncomingSnapshots incoming,
             PeersByKey byKey,
-            PlacementConnection cluster) {
+            PlacementConnection cluster,
+            StoreResources resources) {
+        this.resources = resources;
         this.regions = regions;
         this.installer = installer;
         this.incoming = incoming;
@@ -71,7 +75,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             step(peer, message);
         } else if (isRangeOccupied(snapshot.getRegion()) || regions.disk().writeRejection(0, true) != null) {
             failed(offer);
-        } else if (peer.witness.isHere()) {
+        } else if (peer.witness().isHere()) {
             incoming.beginWithoutRows(offer, this);
         } else {
             incoming.begin(offer, this);
@@ -79,7 +83,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
     }
 
     private void step(RegionPeer peer, Message message) {
-        peer.group().step(message, regions.context().leases().nowNs());
+        peer.group().step(message, resources.leases().nowNs());
         regions.touch(peer);
     }
 
@@ -91,7 +95,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
         List<RegionPeer> others = new ArrayList<>(regions.overlapping(region));
         others.removeAll(regions.merges().mergedInto(region));
         boolean occupied = !others.isEmpty() || regions.health().corrupt().overlaps(region);
-        return occupied && !regions.context().failPoints().hit("overlap-unchecked");
+        return occupied && !resources.failPoints().hit("overlap-unchecked");
     }
 
     @Override
@@ -182,9 +186,10 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
             install.quarantined().forEach(regions.health().corrupt()::deleteLog);
             byKey.remove(peer);
             peer.installed(region);
+            regions.merges().changed(peer);
             regions.health().checks().replaced(region.getId());
             byKey.add(peer);
-            regions.context().counters().installed();
+            resources.counters().installed();
         }
     }
 

@@ -63,10 +63,10 @@ public final class RangeDeleter {
         if (walk != null && nowNs - walk.askedNs > RESPONSE_TIMEOUT_NS) {
             walk.finish(false);
         }
-        DroppedRange next = walk == null ? peer.droppedRanges.next(peer.safePoint::allowsRemoval, nowNs) : null;
+        DroppedRange next = walk == null ? peer.droppedRanges().next(peer.safePoint()::allowsRemoval, nowNs) : null;
         if (next != null && !peer.contains(next.start())) {
             // A split moved the range to another Region, whose leader finds it.
-            peer.droppedRanges.remove(next);
+            peer.droppedRanges().remove(next);
         } else if (next != null) {
             walk = new Walk(peer, next);
             walk.removeFrom(peer.region().getEnd());
@@ -142,14 +142,14 @@ public final class RangeDeleter {
         void finish(boolean removed) {
             walk = null;
             if (removed) {
-                peer.droppedRanges.remove(range);
+                peer.droppedRanges().remove(range);
                 counters.rangeRemoved();
                 // Each large object is a range of its own, so thousands may be due.
                 if (SafePointPropagator.mayPropose(peer)) {
                     look(peer, clock.nanoTime());
                 }
             } else {
-                peer.droppedRanges.postpone(range, clock.nanoTime() + AGAIN_NS);
+                peer.droppedRanges().postpone(range, clock.nanoTime() + AGAIN_NS);
             }
         }
     }

@@ -149,7 +149,7 @@ public final class SafePointPropagator {
      * change. A former leader therefore reports it too: it may never scan the Region again.
      */
     private boolean isResolved(RegionPeer peer) {
-        return peer.safePoint.progress.isResolved(peer.region(), safePoint);
+        return peer.safePoint().progress.isResolved(peer.region(), safePoint);
     }
 
     /** @param reported the Regions of the request, with their range versions */
@@ -198,8 +198,8 @@ public final class SafePointPropagator {
 
     private boolean isCollected(RegionPeer peer) {
         return sweepsAt == 0
-                || (peer.safePoint.progress.isSwept(peer.region(), sweepsAt)
-                        && peer.droppedRanges.firstDropAfter(0) > sweepsAt);
+                || (peer.safePoint().progress.isSwept(peer.region(), sweepsAt)
+                        && peer.droppedRanges().firstDropAfter(0) > sweepsAt);
     }
 
     /** Whether nothing has been removed or scanned for a long time since {@link #collectNow}. */
@@ -211,12 +211,12 @@ public final class SafePointPropagator {
 
     /** Starts the next step for a Region that this Store leads. Called periodically. */
     void look(RegionPeer peer, long nowNs) {
-        SafePointProgress progress = peer.safePoint.progress;
+        SafePointProgress progress = peer.safePoint().progress;
         if (mayPropose(peer)) {
             drops.look(peer, nowNs);
-            wanted = Math.min(wanted, peer.droppedRanges.firstDropAfter(safePoint));
+            wanted = Math.min(wanted, peer.droppedRanges().firstDropAfter(safePoint));
             wanted = Math.min(wanted, progress.wantedAfter(safePoint, peer.load()));
-            if (peer.droppedRanges.takeOverflow()) {
+            if (peer.droppedRanges().takeOverflow()) {
                 progress.forget();
             }
         }
@@ -244,13 +244,13 @@ public final class SafePointPropagator {
 
     /** Log entries that are committed while the Region is being merged might be lost. */
     static boolean mayPropose(RegionPeer peer) {
-        return peer.serving() && !peer.mergeState.keepsLog();
+        return peer.serving() && !peer.keepsLog();
     }
 
     private void move(RegionPeer peer, RegionEntry.Builder entry) {
-        peer.safePoint.progress.begins();
-        peer.safePoint.proposes(entry);
-        propose(peer, entry, done -> peer.safePoint.progress.ended(done ? 0 : clock.nanoTime() + AGAIN_NS));
+        peer.safePoint().progress.begins();
+        peer.safePoint().proposes(entry);
+        propose(peer, entry, done -> peer.safePoint().progress.ended(done ? 0 : clock.nanoTime() + AGAIN_NS));
     }
 
     private interface Done {
@@ -260,7 +260,7 @@ public final class SafePointPropagator {
     private void propose(RegionPeer peer, RegionEntry.Builder entry, Done done) {
         PendingCommand command = new PendingCommand(
                 RegionRequest.getDefaultInstance(), response -> done.is(!response.hasError()), clock.nanoTime());
-        peer.proposals.propose(command, entry, null);
+        peer.proposals().propose(command, entry, null);
         regions.touch(peer);
     }
 
@@ -271,7 +271,7 @@ public final class SafePointPropagator {
      */
     private void begin(RegionPeer peer, boolean first, Runnable read) {
         if (waiting.size() < MAX_WAITING && !isStopped) {
-            peer.safePoint.progress.begins();
+            peer.safePoint().progress.begins();
             if (first) {
                 waiting.addFirst(read);
             } else {
@@ -291,7 +291,7 @@ public final class SafePointPropagator {
     /** Ends the current step of a Region and starts the next scan. Called in the loop. */
     private void ended(RegionPeer peer, long againNs) {
         reading = false;
-        peer.safePoint.progress.ended(againNs);
+        peer.safePoint().progress.ended(againNs);
         next();
     }
 
@@ -331,7 +331,7 @@ public final class SafePointPropagator {
             } else if (!walk.isOver() && !ignored) {
                 work.scheduler().schedule(PAUSE_NS, () -> readLocks(peer, region, below, walk));
             } else {
-                peer.safePoint.progress.resolved(region, below);
+                peer.safePoint().progress.resolved(region, below);
                 if (below == safePoint) {
                     unreported.put(region.getId(), peer);
                 }
@@ -346,7 +346,7 @@ public final class SafePointPropagator {
         read(peer, region, walk::step, (Old old) -> {
             boolean same = peer.region().getEpoch().getRangeVersion()
                     == region.getEpoch().getRangeVersion();
-            old.dropped().forEach(peer.droppedRanges::add);
+            old.dropped().forEach(peer.droppedRanges()::add);
             if (!same || !mayPropose(peer)) {
                 ended(peer, clock.nanoTime() + AGAIN_NS);
             } else if (old.removals().isEmpty()) {
@@ -371,7 +371,7 @@ public final class SafePointPropagator {
     private void continueSweep(RegionPeer peer, Region region, VersionCollector walk, long pauseNs) {
         advancedNs = clock.nanoTime();
         if (walk.isOver()) {
-            peer.safePoint.progress.swept(region, walk, clock.nanoTime());
+            peer.safePoint().progress.swept(region, walk, clock.nanoTime());
             ended(peer, 0);
         } else {
             work.scheduler().schedule(pauseNs, () -> sweep(peer, region, walk));

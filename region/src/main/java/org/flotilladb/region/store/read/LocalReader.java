@@ -16,7 +16,7 @@ import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.ReadState;
 import org.flotilladb.region.store.replica.ReadStates;
-import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.replica.ReplicaReads;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +37,7 @@ public final class LocalReader implements LocalReads {
 
     /** Is notified on the reader's thread that rows of a peer cannot be read. */
     public interface Failed {
-        void read(RegionPeer peer, long rangeVersion, StorageException why);
+        void read(ReplicaReads peer, long rangeVersion, StorageException why);
     }
 
     public LocalReader(StoreResources resources, ReadStates states, Failed failed) {
@@ -57,8 +57,8 @@ public final class LocalReader implements LocalReads {
         if (state == null || !state.leads()) {
             return Read.NOT_SERVED;
         }
-        state.peer().txn.raiseMaxTs(readTs);
-        if (state.peer().txn.latches().hides(key, readTs)) {
+        state.peer().raiseMaxTs(readTs);
+        if (state.peer().latches().hides(key, readTs)) {
             return Read.NOT_SERVED;
         }
         try (ReadMoment moment = ReadMoment.take(this)) {
@@ -74,8 +74,8 @@ public final class LocalReader implements LocalReads {
             return Page.NOT_SERVED;
         }
         KeySpan part = span.within(state.keys());
-        state.peer().txn.raiseMaxTs(readTs);
-        if (state.peer().txn.latches().firstHiding(part.start(), part.end(), readTs) != null) {
+        state.peer().raiseMaxTs(readTs);
+        if (state.peer().latches().firstHiding(part.start(), part.end(), readTs) != null) {
             return Page.NOT_SERVED;
         }
         try (ReadMoment moment = ReadMoment.take(this)) {
@@ -103,7 +103,7 @@ public final class LocalReader implements LocalReads {
 
     /** Whether garbage collection has removed no version that a read needs. The storage snapshot must be taken before. */
     private static boolean hasVersions(ReadState state, long readTs) {
-        if (!state.peer().safePoint.allowsRead(readTs)) {
+        if (!state.peer().allowsRead(readTs)) {
             return false;
         }
         state.peer().load().readLocally();
@@ -178,7 +178,7 @@ public final class LocalReader implements LocalReads {
 
     /** Reports that rows of a replica cannot be read. Throws the exception again if no other replica can have them. */
     void report(ReadState state, StorageException e) {
-        RegionPeer peer = state.peer();
+        ReplicaReads peer = state.peer();
         failed.read(peer, state.rangeVersion(), e);
         if (e.kind() != StorageException.Kind.DAMAGED_ROWS || QuorumCheck.isOnlyVoter(peer.region(), peer.peerId())) {
             throw e;

@@ -15,6 +15,7 @@ import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadState;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.replica.ReplicaReads;
 import org.jspecify.annotations.Nullable;
 
 /** Opens the statements of a Store that read the newest versions, and obtains the leases that they need. Thread-safe. */
@@ -33,7 +34,7 @@ public final class NewestReader {
 
     private final PeersByKey peers;
     private final Scheduler scheduler;
-    private final Consumer<RegionPeer> wantsLease;
+    private final Consumer<ReplicaReads> wantsLease;
     private final Consumer<byte[]> sample;
 
     private volatile long ticks;
@@ -50,7 +51,7 @@ public final class NewestReader {
             LocalReader reader,
             PeersByKey peers,
             Scheduler scheduler,
-            Consumer<RegionPeer> wantsLease,
+            Consumer<ReplicaReads> wantsLease,
             Consumer<byte[]> sample) {
         this.reader = reader;
         this.counters = resources.counters();
@@ -109,8 +110,8 @@ public final class NewestReader {
         }
     }
 
-    private void requestLease(RegionPeer peer) {
-        if (peer.reads.arrived()) {
+    private void requestLease(ReplicaReads peer) {
+        if (peer.arrived()) {
             wantsLease.accept(peer);
         }
     }
@@ -134,7 +135,7 @@ public final class NewestReader {
 
     /** Completes with true when the replica has applied another entry, which may have removed the lock. */
     CompletableFuture<Boolean> awaitNextEntry(ReadState state, long startTs, CompletableFuture<Boolean> timeout) {
-        return timeout.applyToEither(state.peer().reads.awaitVisible(state.visibleIndex() + 1), isApplied -> {
+        return timeout.applyToEither(state.peer().awaitVisible(state.visibleIndex() + 1), isApplied -> {
             if (!isApplied) {
                 slowStartTs = startTs;
             }

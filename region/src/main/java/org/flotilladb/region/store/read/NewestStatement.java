@@ -161,7 +161,7 @@ final class NewestStatement implements NewestRows {
         }
         if (why.obstacle() == ReadObstacle.NOT_APPLIED && awaited.size() < MAX_INDEX_WAITS) {
             awaited.add(state);
-            wait = state.peer().reads.awaitVisible(state.awaitedIndex());
+            wait = state.peer().awaitVisible(state.awaitedIndex());
         } else if (why.obstacle() == ReadObstacle.ROW_LOCKED
                 && lockWaits++ < MAX_LOCK_WAITS
                 && store.awaitsLock(state, why.lockStartTs())) {

@@ -9,8 +9,8 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
  * What the peers of a Store need to know about each other when two adjacent Regions merge. Called by the loop alone.
  */
 public interface AdjacentRegions {
-    /** The peer of a Region, or null if it is missing, uninitialized or removed. */
-    RegionPeer peer(long regionId);
+    /** The record of a Region, or null if its peer is missing, uninitialized or removed. */
+    Region record(long regionId);
 
     /** Whether the target's record has space for the name of the source. */
     boolean canRecordMerge(Region source, Region target);
@@ -19,7 +19,7 @@ public interface AdjacentRegions {
     Region sourceOf(long targetId);
 
     /** Adapts to a new record of a source. The effects of the entry may not be visible yet. */
-    void changed(RegionPeer source);
+    void changed(long sourceId);
 
     /**
      * Whether the source's peer on this Store has applied its preparation. Otherwise it receives the missing entries,
@@ -31,5 +31,5 @@ public interface AdjacentRegions {
     void merge(CommitMergeRequest merge, KvBatch batch);
 
     /** Closes the sources' peers after the batch is visible, and updates the range of the target for local readers. */
-    void merged(RegionPeer target, Region before, List<Long> sourceIds);
+    void merged(long targetId, Region before, List<Long> sourceIds);
 }

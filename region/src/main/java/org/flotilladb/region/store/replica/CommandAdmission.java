@@ -7,6 +7,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.CommandExecutor;
 import org.flotilladb.region.store.txn.LeaseWaitQueue;
 import org.flotilladb.region.store.txn.PendingCommand;
@@ -17,36 +18,54 @@ import org.slf4j.LoggerFactory;
  * Decides whether a peer may execute a command now. It checks the peer id, leadership, term, epoch, lease and safe
  * point. Used by the loop alone.
  */
-public final class CommandAdmission {
+final class CommandAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(CommandAdmission.class);
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final ReplicaState replica;
+    private final ReplicaReads reads;
+    private final PeerSafePoint safePoint;
     private final CommandExecutor commands;
+    private final ConfigChangeProposer configChanges;
+    private final PeerMergeState merges;
+    private final ConsistencyChecker health;
+    private final PeerHost host;
+    private final StoreResources store;
     private final LeaseWaitQueue leaseWaits = new LeaseWaitQueue();
 
-    CommandAdmission(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    CommandAdmission(
+            ReplicaState replica,
+            ReplicaReads reads,
+            PeerSafePoint safePoint,
+            CommandExecutor commands,
+            ConfigChangeProposer configChanges,
+            PeerMergeState merges,
+            ConsistencyChecker health,
+            PeerHost host,
+            StoreResources store) {
+        this.replica = replica;
+        this.reads = reads;
+        this.safePoint = safePoint;
+        this.commands = commands;
+        this.configChanges = configChanges;
+        this.merges = merges;
+        this.health = health;
+        this.host = host;
         this.store = store;
-        this.commands = new CommandExecutor(peer.txn, peer.proposals, peer.safePoint::allowsRemoval, store.resources());
     }
 
     /**
      * Checks a command and executes it. The command gets a response, becomes a proposal, or waits. An unexpected
      * exception fails the request, but does not stop the Store.
      */
-    public void handle(PendingCommand command) {
+    void handle(PendingCommand command) {
         try {
             receive(command);
         } catch (StorageException | RaftInvariantException | VirtualMachineError e) {
             // The Store stops after this exception. The command is in no queue yet, so it gets its response here.
-            command.answer.accept(RegionErrors.stopped(peer.region().getId(), String.valueOf(e.getMessage())));
+            command.answer.accept(RegionErrors.stopped(replica.regionId(), String.valueOf(e.getMessage())));
             throw e;
         } catch (RuntimeException e) {
-            LOG.error(
-                    "Unexpected exception in a request to Region {}",
-                    peer.region().getId(),
-                    e);
+            LOG.error("Unexpected exception in a request to Region {}", replica.regionId(), e);
             store.counters().requestFailed();
             command.answer.accept(RegionErrors.busy("the request failed with an unexpected exception: " + e));
         }
@@ -58,11 +77,11 @@ public final class CommandAdmission {
             command.answer.accept(rejection);
             return;
         }
-        if (!peer.leaseHolds() && !peer.mergeState.stopsServing()) {
+        if (!reads.leaseHolds() && !replica.changes.stopsServing()) {
             awaitLease(command);
             return;
         }
-        RegionResponse tooOld = peer.safePoint.rejection(command.request);
+        RegionResponse tooOld = safePoint.rejection(command.request);
         if (tooOld != null) {
             command.answer.accept(tooOld);
             return;
@@ -74,63 +93,63 @@ public final class CommandAdmission {
                 throw e;
             }
             // Another replica may still have the rows.
-            command.answer.accept(RegionErrors.stopped(peer.region().getId(), e.getMessage()));
-            store.health().damaged(peer, e);
+            command.answer.accept(RegionErrors.stopped(replica.regionId(), e.getMessage()));
+            health.damaged(replica.regionId(), e);
         }
     }
 
     private void execute(PendingCommand command, RegionRequest request) {
         switch (request.getCommandCase()) {
-            case SPLIT -> peer.configChanges.proposeSplit(command, request.getSplit());
-            case CHANGE_PEERS -> peer.configChanges.proposeChange(command, request.getChangePeers());
-            case TRANSFER_LEADER -> peer.configChanges.transferLeader(command, request.getTransferLeader());
-            case PREPARE_MERGE -> peer.mergeState.prepare(command, request.getPrepareMerge());
-            case COMMIT_MERGE -> peer.mergeState.commit(command, request.getCommitMerge());
-            case REFUSE_MERGE -> peer.mergeState.refuse(command, request.getRefuseMerge());
-            case CHECK_REGION -> store.health().check(peer, command.answer);
+            case SPLIT -> configChanges.proposeSplit(command, request.getSplit());
+            case CHANGE_PEERS -> configChanges.proposeChange(command, request.getChangePeers());
+            case TRANSFER_LEADER -> configChanges.transferLeader(command, request.getTransferLeader());
+            case PREPARE_MERGE -> merges.prepare(command, request.getPrepareMerge());
+            case COMMIT_MERGE -> merges.commit(command, request.getCommitMerge());
+            case REFUSE_MERGE -> merges.refuse(command, request.getRefuseMerge());
+            case CHECK_REGION -> health.check(replica.regionId(), command.answer);
             default -> commands.run(command);
         }
     }
 
     /** The error of a command that this peer may not execute, or null. */
     private RegionResponse rejection(RegionRequest request) {
-        long regionId = peer.region().getId();
+        long regionId = replica.regionId();
         Context context = request.getContext();
-        if (context.getPeerId() != peer.peerId()) {
-            return RegionErrors.peerMismatch(regionId, context.getPeerId(), peer.peerId());
+        if (context.getPeerId() != replica.peerId()) {
+            return RegionErrors.peerMismatch(regionId, context.getPeerId(), replica.peerId());
         }
-        if (!peer.serving()) {
+        if (!replica.serving()) {
             return notServing();
         }
-        if (context.getTerm() != 0 && context.getTerm() != peer.serveTerm()) {
-            return RegionErrors.staleTerm(regionId, context.getTerm(), peer.serveTerm());
+        if (context.getTerm() != 0 && context.getTerm() != replica.serveTerm) {
+            return RegionErrors.staleTerm(regionId, context.getTerm(), replica.serveTerm);
         }
         if (!epochFits(request)) {
-            return RegionErrors.epoch(peer.region());
+            return RegionErrors.epoch(replica.region());
         }
-        return peer.mergeState.stopsServing() && !request.hasTransferLeader()
-                ? RegionErrors.notReady(peer.mergeState.mergeInProgress())
+        return replica.changes.stopsServing() && !request.hasTransferLeader()
+                ? RegionErrors.notReady(replica.changes.mergeInProgress())
                 : null;
     }
 
     private RegionResponse notServing() {
-        if (peer.group().node().isLeader()) {
-            String why = peer.witness.isHere()
+        if (replica.node().isLeader()) {
+            String why = replica.isWitness()
                     ? " is a witness, and no node with rows has caught up: start all nodes"
                     : " is not ready yet";
-            return RegionErrors.notReady("the leader of Region " + peer.region().getId() + why);
+            return RegionErrors.notReady("the leader of Region " + replica.regionId() + why);
         }
         if (!store.failPoints().hit("resting-follower-not-woken")) {
             // The client may ask this peer because the leader does not respond. Awake, the follower notices that.
-            peer.wake();
+            replica.wake();
         }
-        return peer.notLeaderError();
+        return replica.notLeaderError();
     }
 
     /** Which part of the epoch a command checks is part of the wire contract. */
     private boolean epochFits(RegionRequest request) {
         RegionEpoch epoch = request.getContext().getEpoch();
-        RegionEpoch now = peer.region().getEpoch();
+        RegionEpoch now = replica.region().getEpoch();
         boolean sameRange = epoch.getRangeVersion() == now.getRangeVersion();
         boolean sameMembers = epoch.getConfVersion() == now.getConfVersion();
         return switch (request.getCommandCase()) {
@@ -150,26 +169,26 @@ public final class CommandAdmission {
      * leader.
      */
     private void awaitLease(PendingCommand command) {
-        peer.wake();
+        replica.wake();
         if (leaseWaits.add(command)) {
-            store.awaitsLease(peer);
+            host.awaitsLease(replica.regionId());
         } else {
             command.answer.accept(noLease());
         }
     }
 
     private RegionResponse noLease() {
-        return RegionErrors.notReady("the leader of Region " + peer.region().getId() + " has no valid lease yet");
+        return RegionErrors.notReady("the leader of Region " + replica.regionId() + " has no valid lease yet");
     }
 
-    public boolean awaitsLease() {
+    boolean awaitsLease() {
         return !leaseWaits.isEmpty();
     }
 
     /** Executes the waiting commands if the lease is valid now. Returns whether it is. */
-    public boolean resume() {
-        peer.publish();
-        if (!peer.serving() || !peer.leaseHolds()) {
+    boolean resume() {
+        reads.publish();
+        if (!replica.serving() || !reads.leaseHolds()) {
             return false;
         }
         leaseWaits.takeAll().forEach(this::handle);
@@ -180,7 +199,7 @@ public final class CommandAdmission {
     void expire(long nowNs) {
         if (awaitsLease()) {
             // The response must arrive before the timeout of the client.
-            long timeoutNs = store.groupSettings().promiseNs() / 2;
+            long timeoutNs = store.settings().groups().promiseNs() / 2;
             leaseWaits.takeArrivedUntil(nowNs - timeoutNs).forEach(command -> command.answer.accept(noLease()));
         }
     }

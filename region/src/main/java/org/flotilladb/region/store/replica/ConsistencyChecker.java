@@ -10,8 +10,8 @@ import org.flotilladb.region.runtime.StorageException;
 
 /** Compares the replicas of Regions and quarantines damaged ones, as their peers use it. Called by the loop alone. */
 public interface ConsistencyChecker {
-    /** Compares the replicas of a Region that this peer leads, and answers with the result. */
-    void check(RegionPeer leader, Consumer<RegionResponse> answer);
+    /** Compares the replicas of a Region that this Store leads, and answers with the result. */
+    void check(long regionId, Consumer<RegionResponse> answer);
 
     /**
      * Computes the checksum of a replica and sends it to the leader.
@@ -19,7 +19,7 @@ public interface ConsistencyChecker {
      * @param index of the last entry that the storage snapshot contains
      * @param snapshot is closed when the checksum is complete or not needed
      */
-    void computeChecksum(RegionPeer peer, long index, long term, KvSnapshot snapshot);
+    void computeChecksum(long regionId, long index, long term, KvSnapshot snapshot);
 
     /** The quarantined peers of a Region, as far as this Store knows. */
     TreeSet<Long> corruptPeers(long regionId);
@@ -36,5 +36,5 @@ public interface ConsistencyChecker {
      * Quarantines a replica whose rows cannot be read. Throws the exception again if no other replica can have the
      * rows: then the Store stops.
      */
-    void damaged(RegionPeer peer, StorageException cause);
+    void damaged(long regionId, StorageException cause);
 }

@@ -11,28 +11,28 @@ public final class PeerHibernation {
     /** The leader checks the group. A follower wakes only after it has missed so many checks. */
     private static final int FOLLOWER_CHECKS = 3;
 
-    private final RegionPeer peer;
+    private final ReplicaState replica;
     private boolean hibernated;
     private long sinceNs;
     private long checkedNs;
 
-    PeerHibernation(RegionPeer peer) {
-        this.peer = peer;
+    PeerHibernation(ReplicaState replica) {
+        this.replica = replica;
     }
 
     /** Records after a tick whether the group has hibernated or was woken. */
     public void update(long nowNs, StoreCounters counters) {
-        if (peer.group().isResting() == hibernated) {
+        if (replica.group().isResting() == hibernated) {
             return;
         }
         hibernated = !hibernated;
         if (hibernated) {
             sinceNs = nowNs;
             checkedNs = nowNs;
-            peer.liveness.hibernated(nowNs);
+            replica.liveness.hibernated(nowNs);
             counters.rested();
         } else {
-            peer.liveness.woken(nowNs);
+            replica.liveness.woken(nowNs);
             counters.woken();
         }
     }
@@ -44,7 +44,7 @@ public final class PeerHibernation {
      * @return whether the peer may have messages to send
      */
     public boolean check(long nowNs, long everyNs) {
-        RaftGroup group = peer.group();
+        RaftGroup group = replica.group();
         if (!hibernated || !group.isResting()) {
             return false;
         }
@@ -55,7 +55,9 @@ public final class PeerHibernation {
         if (nowNs - checkedNs < everyNs) {
             return false;
         }
-        boolean unanswered = checkedNs != sinceNs && peer.liveness.isAnyUnheardSince(peer, checkedNs);
+        boolean unanswered = checkedNs != sinceNs
+                && replica.liveness.isAnyUnheardSince(
+                        replica.region(), replica.peerId(), replica::isUnreachable, checkedNs);
         checkedNs = nowNs;
         if (unanswered) {
             // Only an awake group measures how long a peer is silent.
@@ -68,7 +70,7 @@ public final class PeerHibernation {
 
     /** A follower without checks may have been removed from the Region, or its leader may have lost the leadership. */
     private boolean checkAsFollower(RaftGroup group, long nowNs, long everyNs) {
-        long heardNs = Math.max(sinceNs, peer.liveness.lastHeardNs());
+        long heardNs = Math.max(sinceNs, replica.liveness.lastHeardNs());
         if (nowNs - heardNs < FOLLOWER_CHECKS * everyNs) {
             return false;
         }

@@ -3,6 +3,7 @@ package org.flotilladb.region.store.replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import org.flotilladb.proto.DownPeer;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
@@ -96,9 +97,9 @@ public final class PeerLivenessTracker {
     }
 
     /** Whether a peer on a responsive Store has sent no message since that time. */
-    boolean isAnyUnheardSince(RegionPeer peer, long sinceNs) {
-        for (Peer each : peer.region().getPeersList()) {
-            boolean other = each.getId() != peer.peerId() && !peer.isUnreachable(each.getId());
+    boolean isAnyUnheardSince(Region region, long self, LongPredicate isUnreachable, long sinceNs) {
+        for (Peer each : region.getPeersList()) {
+            boolean other = each.getId() != self && !isUnreachable.test(each.getId());
             if (other && heardNs.getOrDefault(each.getId(), Long.MIN_VALUE) < sinceNs) {
                 return true;
             }

@@ -17,108 +17,89 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.PeerFences;
 import org.flotilladb.region.store.txn.PendingCommand;
+import org.flotilladb.region.store.txn.RegionTransactions;
 
 /**
  * The merges of one peer's Region: as the source, which ends, or as the target, which takes over the rows of the
- * source. Used by the loop alone, except for {@link #stopsServing}.
+ * source. Used by the loop alone.
  */
-public final class PeerMergeState {
+final class PeerMergeState {
     /** The entry that commits a merge contains the last entries of the source. They must not be larger. */
     private static final long MAX_CARRIED_BYTES = 4L << 20;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
-    /** Whether the source's preparation is proposed, but not applied yet. */
-    private boolean preparing;
-    /** The log index of a proposed rollback that is not applied yet, or 0. */
-    private long rollbackAtIndex;
-    /** The same for a commit or refusal, on the target. */
-    private long mergeAtIndex;
+    private final ReplicaState replica;
+    private final PendingChanges changes;
+    private final PendingProposals proposals;
+    private final ReplicaReads reads;
+    private final RegionTransactions txn;
+    private final AdjacentRegions neighbors;
+    private final ConsistencyChecker health;
+    private final PeerHost host;
+    private final StoreResources store;
     /** Whether the Region's record has changed in this round. */
     private boolean changed;
-    /** The target's record before the merges of this round, or null without a merge. */
-    private Region targetBefore;
 
     private final List<Long> mergedSources = new ArrayList<>();
 
-    PeerMergeState(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    PeerMergeState(
+            ReplicaState replica,
+            PendingProposals proposals,
+            ReplicaReads reads,
+            RegionTransactions txn,
+            AdjacentRegions neighbors,
+            ConsistencyChecker health,
+            PeerHost host,
+            StoreResources store) {
+        this.replica = replica;
+        this.changes = replica.changes;
+        this.proposals = proposals;
+        this.reads = reads;
+        this.txn = txn;
+        this.neighbors = neighbors;
+        this.health = health;
+        this.host = host;
         this.store = store;
-    }
-
-    /** Forgets the proposals after the loss of leadership or the installation of a Raft snapshot. */
-    void reset() {
-        preparing = false;
-        rollbackAtIndex = 0;
-        mergeAtIndex = 0;
-    }
-
-    /** Whether the source must not serve: from the proposal of the preparation until a rollback is applied. */
-    boolean stopsServing() {
-        return keepsLog() && !store.failPoints().hit("merging-source-serves");
-    }
-
-    /** Whether the source's log must not be truncated. Peers of the target may need its last entries. */
-    public boolean keepsLog() {
-        return preparing || peer.region().hasMerging();
-    }
-
-    /** Whether the record already includes the range of a source whose rows are not visible yet. */
-    boolean hasInvisibleRows() {
-        return targetBefore != null;
-    }
-
-    /** Why a merge prevents another change of the epoch. Null if none does. */
-    String mergeInProgress() {
-        long regionId = peer.region().getId();
-        if (peer.region().hasMerging()) {
-            return "Region " + regionId + " is being merged into Region "
-                    + peer.region().getMerging().getTarget().getId() + ", which has not decided yet";
-        }
-        if (preparing) {
-            return "Region " + regionId + " is being merged into another one";
-        }
-        return mergeAtIndex > 0 ? "another Region is being merged into Region " + regionId : null;
     }
 
     // ---- the source ------------------------------------------------------------------------------------------------
 
     /** Stops serving, and proposes the preparation of the merge. */
-    public void prepare(PendingCommand command, PrepareMergeRequest request) {
-        RegionPeer target = store.adjacentRegions().peer(request.getTargetRegionId());
+    void prepare(PendingCommand command, PrepareMergeRequest request) {
+        Region target = neighbors.record(request.getTargetRegionId());
         if (target == null) {
             command.answer.accept(RegionErrors.changeRefused("Region " + request.getTargetRegionId()
-                    + " has no peer on Store " + Long.toHexString(store.storeId())));
+                    + " has no peer on Store " + Long.toHexString(replica.storeId())));
             return;
         }
-        String refusal = MergeTransitions.refusal(peer.region(), target.region());
+        String refusal = MergeTransitions.refusal(replica.region(), target);
         if (refusal != null) {
             command.answer.accept(RegionErrors.changeRefused(refusal));
             return;
         }
-        if (!store.adjacentRegions().canRecordMerge(peer.region(), target.region())) {
-            command.answer.accept(RegionErrors.busy("Region " + target.region().getId()
+        if (!neighbors.canRecordMerge(replica.region(), target)) {
+            command.answer.accept(RegionErrors.busy("Region " + target.getId()
                     + " has merged so many others that every Store must confirm them first; remove Stores from the"
                     + " cluster that are permanently lost"));
             return;
         }
-        String changing = peer.configChanges.changeInProgress();
+        String changing = changes.changeInProgress(neighbors);
         String behind = changing == null ? notReady() : changing;
         if (behind != null) {
             command.answer.accept(RegionErrors.busy(behind));
             return;
         }
         // Local reads end before max_ts is copied into the entry: every completed read has raised it.
-        preparing = true;
-        peer.publish();
+        changes.preparing = true;
+        reads.publish();
         MergeState.Builder state = MergeState.newBuilder()
-                .setTarget(MergeTransitions.noted(target.region()))
-                .setFromIndex(peer.group().applied())
-                .setMaxTs(peer.txn.maxTs());
-        preparing = peer.proposals.propose(command, RegionEntry.newBuilder().setPrepareMerge(state), null);
-        peer.publish();
+                .setTarget(MergeTransitions.noted(target))
+                .setFromIndex(replica.group().applied())
+                .setMaxTs(txn.maxTs());
+        changes.preparing = proposals.propose(command, RegionEntry.newBuilder().setPrepareMerge(state), null);
+        reads.publish();
     }
 
     /**
@@ -126,43 +107,43 @@ public final class PeerMergeState {
      * need not.
      */
     private String notReady() {
-        String regionId = "Region " + peer.region().getId();
-        TreeSet<Long> out = store.health().corruptPeers(peer.region().getId());
+        String regionId = "Region " + replica.regionId();
+        TreeSet<Long> out = health.corruptPeers(replica.regionId());
         if (!out.isEmpty()) {
             // The merge would damage the target's replicas on the same Stores.
             return "peers " + out + " of " + regionId + " are corrupt and must be replaced first";
         }
-        long applied = peer.group().applied();
+        long applied = replica.group().applied();
         long nowNs = store.clock().nanoTime();
-        long electionNs =
-                store.groupSettings().electionTicks() * store.groupSettings().tickNs();
-        boolean silent = peer.region().getPeersList().stream()
-                .anyMatch(each ->
-                        each.getId() != peer.peerId() && peer.liveness.unheardNs(each.getId(), nowNs) > electionNs);
-        if (silent || !peer.group().allHave(applied)) {
+        long electionNs = store.settings().groups().electionTicks()
+                * store.settings().groups().tickNs();
+        boolean silent = replica.region().getPeersList().stream()
+                .anyMatch(each -> each.getId() != replica.peerId()
+                        && replica.liveness.unheardNs(each.getId(), nowNs) > electionNs);
+        if (silent || !replica.group().allHave(applied)) {
             return "not every peer of " + regionId + " has caught up";
         }
-        return peer.group().node().dataBytesAfter(applied) > MAX_CARRIED_BYTES
+        return replica.node().dataBytesAfter(applied) > MAX_CARRIED_BYTES
                 ? "the write load of " + regionId + " is too high"
                 : null;
     }
 
     /** Applies the preparation. Its only effect is on the Region's record. */
     RegionResponse applyPrepare(MergeState state, long index, KvBatch batch) {
-        become(MergeTransitions.prepared(peer.region(), state, index), batch);
-        peer.publish();
-        store.adjacentRegions().changed(peer);
-        if (peer.group().node().isLeader()) {
+        become(MergeTransitions.prepared(replica.region(), state, index), batch);
+        reads.publish();
+        neighbors.changed(replica.regionId());
+        if (replica.node().isLeader()) {
             store.counters().mergePrepared();
         }
         return RegionResponse.newBuilder()
-                .setPrepareMerge(PrepareMergeResponse.newBuilder().setRegion(peer.region()))
+                .setPrepareMerge(PrepareMergeResponse.newBuilder().setRegion(replica.region()))
                 .build();
     }
 
     /** Proposes a rollback of the preparation. The caller has proof that the merge cannot be committed any more. */
-    public void rollBack() {
-        if (rollbackAtIndex > 0) {
+    void rollBack() {
+        if (changes.rollbackAtIndex > 0) {
             return;
         }
         PendingCommand command = new PendingCommand(
@@ -170,21 +151,21 @@ public final class PeerMergeState {
                 response -> {},
                 store.clock().nanoTime());
         RegionEntry.Builder entry = RegionEntry.newBuilder()
-                .setRollbackMerge(peer.region().getMerging().getPrepareIndex());
-        if (peer.proposals.propose(command, entry, null)) {
-            rollbackAtIndex = peer.group().node().lastIndex();
+                .setRollbackMerge(replica.region().getMerging().getPrepareIndex());
+        if (proposals.propose(command, entry, null)) {
+            changes.rollbackAtIndex = replica.node().lastIndex();
         }
     }
 
     RegionResponse applyRollback(long prepareIndex, KvBatch batch) {
-        Region region = peer.region();
+        Region region = replica.region();
         if (!region.hasMerging() || region.getMerging().getPrepareIndex() != prepareIndex) {
             return RegionErrors.epoch(region);
         }
         become(MergeTransitions.rolledBack(region), batch);
-        store.adjacentRegions().changed(peer);
-        peer.publish();
-        if (peer.group().node().isLeader()) {
+        neighbors.changed(replica.regionId());
+        reads.publish();
+        if (replica.node().isLeader()) {
             store.counters().mergeRolledBack();
         }
         return RegionResponse.getDefaultInstance();
@@ -193,7 +174,7 @@ public final class PeerMergeState {
     // ---- the target ------------------------------------------------------------------------------------------------
 
     /** Proposes to commit the merge. */
-    public void commit(PendingCommand command, CommitMergeRequest request) {
+    void commit(PendingCommand command, CommitMergeRequest request) {
         String wrong = invalidEntries(request);
         if (wrong != null) {
             command.answer.accept(RegionErrors.changeRefused(wrong));
@@ -203,21 +184,21 @@ public final class PeerMergeState {
     }
 
     /** Proposes to refuse the merge permanently. */
-    public void refuse(PendingCommand command, RefuseMergeRequest request) {
+    void refuse(PendingCommand command, RefuseMergeRequest request) {
         proposeMerge(command, RegionEntry.newBuilder().setRefuseMerge(request), request.getSource());
     }
 
     private void proposeMerge(PendingCommand command, RegionEntry.Builder entry, Region source) {
         Region recorded = source.getMerging().getTarget();
-        String changing = peer.configChanges.ownChangeInProgress();
-        boolean sameEpoch = recorded.getEpoch().equals(peer.region().getEpoch())
+        String changing = changes.ownChangeInProgress();
+        boolean sameEpoch = recorded.getEpoch().equals(replica.region().getEpoch())
                 || store.failPoints().hit("merge-epoch-unchecked");
-        if (recorded.getId() != peer.region().getId() || !sameEpoch) {
-            command.answer.accept(RegionErrors.epoch(peer.region()));
+        if (recorded.getId() != replica.regionId() || !sameEpoch) {
+            command.answer.accept(RegionErrors.epoch(replica.region()));
         } else if (changing != null) {
             command.answer.accept(RegionErrors.busy(changing));
-        } else if (peer.proposals.propose(command, entry, null)) {
-            mergeAtIndex = peer.group().node().lastIndex();
+        } else if (proposals.propose(command, entry, null)) {
+            changes.mergeAtIndex = replica.node().lastIndex();
         }
     }
 
@@ -235,44 +216,47 @@ public final class PeerMergeState {
                 : "the entries of the source end at " + next + ", it was prepared at " + state.getPrepareIndex();
     }
 
+    /** See {@link AdjacentRegions#isReady}. */
+    boolean isReady(CommitMergeRequest merge) {
+        return neighbors.isReady(merge);
+    }
+
     /** Commits the merge. The source's peer on this Store has applied its preparation, so its rows are complete. */
     RegionResponse applyCommit(CommitMergeRequest merge, KvBatch batch) {
-        store.adjacentRegions().merge(merge, batch);
-        targetBefore = targetBefore == null ? peer.region() : targetBefore;
+        neighbors.merge(merge, batch);
+        changes.targetBefore = changes.targetBefore == null ? replica.region() : changes.targetBefore;
         mergedSources.add(merge.getSource().getId());
         // Reads stop until the batch is visible: it may contain rows of the source.
-        peer.publish();
+        reads.publish();
         if (!store.failPoints().hit("merge-max-ts-forgotten")) {
-            peer.txn.raiseMaxTs(merge.getSource().getMerging().getMaxTs());
+            txn.raiseMaxTs(merge.getSource().getMerging().getMaxTs());
         }
-        Region merged = MergeTransitions.merged(peer.region(), merge.getSource());
-        become(
-                PeerFences.afterMerge(
-                        peer.safePoint.afterMerge(merged, merge.getSource()), merge.getSource(), store.failPoints()),
-                batch);
-        if (peer.group().node().isLeader()) {
+        Region merged = MergeTransitions.merged(replica.region(), merge.getSource());
+        merged = PeerSafePoint.afterMerge(merged, merge.getSource(), store.failPoints());
+        become(PeerFences.afterMerge(merged, merge.getSource(), store.failPoints()), batch);
+        if (replica.node().isLeader()) {
             store.counters().merged();
         }
         return RegionResponse.newBuilder()
-                .setCommitMerge(CommitMergeResponse.newBuilder().setRegion(peer.region()))
+                .setCommitMerge(CommitMergeResponse.newBuilder().setRegion(replica.region()))
                 .build();
     }
 
     RegionResponse applyRefuse(KvBatch batch) {
-        become(MergeTransitions.refused(peer.region()), batch);
-        peer.publish();
-        if (peer.group().node().isLeader()) {
+        become(MergeTransitions.refused(replica.region()), batch);
+        reads.publish();
+        if (replica.node().isLeader()) {
             store.counters().mergeRefused();
         }
         return RegionResponse.newBuilder()
-                .setRefuseMerge(RefuseMergeResponse.newBuilder().setRegion(peer.region()))
+                .setRefuseMerge(RefuseMergeResponse.newBuilder().setRegion(replica.region()))
                 .build();
     }
 
     /** Removes names of merged Regions from the record, because no Store has peers of them. */
     void applyForget(long upToVersion, KvBatch batch) {
-        become(MergeTransitions.forgotten(peer.region(), upToVersion), batch);
-        if (peer.group().node().isLeader()) {
+        become(MergeTransitions.forgotten(replica.region(), upToVersion), batch);
+        if (replica.node().isLeader()) {
             store.counters().mergedForgotten();
         }
     }
@@ -286,38 +270,38 @@ public final class PeerMergeState {
 
     /** Updates the state after an entry was applied or rejected. */
     void entryApplied(RegionEntry command, long index) {
-        if (command.hasPrepareMerge() && preparing) {
-            preparing = false;
-            peer.publish();
+        if (command.hasPrepareMerge() && changes.preparing) {
+            changes.preparing = false;
+            reads.publish();
         }
-        if (isMerge(command) && index >= mergeAtIndex) {
-            mergeAtIndex = 0;
+        if (isMerge(command) && index >= changes.mergeAtIndex) {
+            changes.mergeAtIndex = 0;
         }
-        if (command.getRollbackMerge() > 0 && index >= rollbackAtIndex) {
-            rollbackAtIndex = 0;
+        if (command.getRollbackMerge() > 0 && index >= changes.rollbackAtIndex) {
+            changes.rollbackAtIndex = 0;
         }
     }
 
     private void become(Region next, KvBatch batch) {
         changed = true;
-        peer.updateRecord(next, batch);
+        replica.updateRecord(next, batch);
     }
 
     /** Completes the merges of this round when their effects are visible. */
     void applied() {
-        if (targetBefore != null) {
-            Region was = targetBefore;
-            targetBefore = null;
-            store.adjacentRegions().merged(peer, was, List.copyOf(mergedSources));
+        if (changes.targetBefore != null) {
+            Region was = changes.targetBefore;
+            changes.targetBefore = null;
+            neighbors.merged(replica.regionId(), was, List.copyOf(mergedSources));
             mergedSources.clear();
-            peer.publish();
+            reads.publish();
         }
         if (changed) {
             changed = false;
-            if (peer.region().hasMerging()) {
-                peer.txn.rejectWaiting(RegionErrors.epoch(peer.region()));
+            if (replica.region().hasMerging()) {
+                txn.rejectWaiting(RegionErrors.epoch(replica.region()));
             }
-            store.report(peer);
+            host.report(replica.regionId());
         }
     }
 }

@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.replica;
 
 import java.util.List;
+import java.util.function.Supplier;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.proto.RegionRequest;
@@ -19,7 +20,7 @@ import org.flotilladb.region.store.mvcc.VersionPruner;
  * first, and then checks the record, finds the safe point of that snapshot or a later one.
  */
 public final class PeerSafePoint {
-    private final RegionPeer peer;
+    private final Supplier<Region> record;
     private final VersionPruner pruner;
     private final FailPoints failPoints;
     /**
@@ -34,9 +35,9 @@ public final class PeerSafePoint {
     public final SafePointProgress progress = new SafePointProgress();
 
     /** @param pruner null unless the Store removes versions before the safe point */
-    PeerSafePoint(RegionPeer peer, VersionPruner pruner, FailPoints failPoints) {
+    PeerSafePoint(Supplier<Region> record, VersionPruner pruner, FailPoints failPoints) {
         this.pruner = pruner;
-        this.peer = peer;
+        this.record = record;
         this.failPoints = failPoints;
     }
 
@@ -44,7 +45,7 @@ public final class PeerSafePoint {
 
     /** Whether a storage snapshot that was taken before this call may be read at that timestamp. Any thread. */
     public boolean allowsRead(long readTs) {
-        return (readTs > peer.region().getSafePoint() && !isPruned(readTs)) || failPoints.hit("read-below-safe-point");
+        return (readTs > record.get().getSafePoint() && !isPruned(readTs)) || failPoints.hit("read-below-safe-point");
     }
 
     private boolean isPruned(long readTs) {
@@ -53,12 +54,12 @@ public final class PeerSafePoint {
 
     /** Whether the rows of a range that was dropped at that timestamp may be deleted. */
     public boolean allowsRemoval(long dropTs) {
-        return peer.region().getClosedSafePoint() >= dropTs || failPoints.hit("range-removed-before-closed");
+        return record.get().getClosedSafePoint() >= dropTs || failPoints.hit("range-removed-before-closed");
     }
 
     /** The error for a request below the safe point, or null. */
     RegionResponse rejection(RegionRequest request) {
-        Region region = peer.region();
+        Region region = record.get();
         long safePoint = Math.max(region.getSafePoint(), proposed);
         if (safePoint == 0 && pruner == null) {
             return null;
@@ -115,19 +116,19 @@ public final class PeerSafePoint {
                 .build();
     }
 
-    /** The Regions after a split, with the safe point of this one. */
-    List<Region> afterSplit(List<Region> parts) {
+    /** The Regions after a split, with the safe point of the old one. */
+    static List<Region> afterSplit(Region old, List<Region> parts, FailPoints failPoints) {
         if (failPoints.hit("safe-point-lost-by-split")) {
             return parts;
         }
-        return parts.stream().map(part -> larger(part, peer.region())).toList();
+        return parts.stream().map(part -> larger(part, old)).toList();
     }
 
     /**
      * The Region after a merge, with the higher safe point of the two. It is also valid for the part that had the lower
      * one.
      */
-    Region afterMerge(Region merged, Region source) {
+    static Region afterMerge(Region merged, Region source, FailPoints failPoints) {
         return failPoints.hit("safe-point-lost-by-merge") ? merged : larger(merged, source);
     }
 

@@ -37,7 +37,7 @@ public final class PeersByKey {
         long leaders = 0;
         long regions = 0;
         for (RegionPeer peer : byStart.values()) {
-            ReadState state = peer.reads.state();
+            ReadState state = peer.reads().state();
             regions++;
             leaders += state != null && state.leads() ? 1 : 0;
         }

@@ -12,10 +12,12 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.txn.CommandLog;
 import org.flotilladb.region.store.txn.LatchedKey;
 import org.flotilladb.region.store.txn.PendingCommand;
+import org.flotilladb.region.store.txn.RegionTransactions;
 
 /**
  * The proposals of a leader that have no response yet: first the proposed entries, in the order of the log, then the
@@ -47,13 +49,27 @@ public final class PendingProposals implements CommandLog {
     static final long MAX_ENTRY_BYTES = 16L << 20;
     private static final int MAX_WRITE_OVERHEAD_BYTES = 32;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final ReplicaState replica;
+    private final RegionTransactions txn;
+    private final RowApplier rows;
+    private final DiskSpaceGuard disk;
+    private final PeerHost host;
+    private final StoreResources store;
     private final ArrayDeque<Proposal> open = new ArrayDeque<>();
     private final List<Finished> finished = new ArrayList<>();
 
-    PendingProposals(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    PendingProposals(
+            ReplicaState replica,
+            RegionTransactions txn,
+            RowApplier rows,
+            DiskSpaceGuard disk,
+            PeerHost host,
+            StoreResources store) {
+        this.replica = replica;
+        this.txn = txn;
+        this.rows = rows;
+        this.disk = disk;
+        this.host = host;
         this.store = store;
     }
 
@@ -70,11 +86,11 @@ public final class PendingProposals implements CommandLog {
             propose(command, entry, null, bringRows, startTs, keys, response);
             return;
         }
-        peer.applier.writeWithoutLog(writes);
+        rows.writeWithoutLog(writes);
         store.counters().proposed();
         finish(new Proposal(0, 0, null, startTs, keys, response, command.answer), response);
         // Not within this call: the responses wake other commands, which would deepen the stack.
-        store.wroteWithoutLog(peer);
+        host.wroteWithoutLog(replica.regionId());
     }
 
     /**
@@ -82,7 +98,7 @@ public final class PendingProposals implements CommandLog {
      * first. Writes near the size limit of an entry take the usual path, which rejects them like any other Store.
      */
     private boolean skipsLog(List<KeyWrite> writes) {
-        if (store.pruner() == null || !peer.group().isAllApplied()) {
+        if (!store.settings().commits().skipsLog() || !replica.group().isAllApplied()) {
             return false;
         }
         long bytes = 0;
@@ -115,12 +131,12 @@ public final class PendingProposals implements CommandLog {
             long startTs,
             List<LatchedKey> keys,
             RegionResponse response) {
-        RegionEntry entry = builder.setEpoch(peer.region().getEpoch()).build();
+        RegionEntry entry = builder.setEpoch(replica.region().getEpoch()).build();
         RegionResponse refusal = submit(entry, change, bringsRows);
         if (refusal != null) {
-            peer.txn.unlatch(keys);
+            txn.unlatch(keys);
             command.answer.accept(refusal);
-            peer.txn.wake(keys);
+            txn.wake(keys);
             return false;
         }
         store.counters().proposed();
@@ -129,7 +145,7 @@ public final class PendingProposals implements CommandLog {
             command.answer.accept(response);
             answer = late -> {};
         }
-        RaftGroup group = peer.group();
+        RaftGroup group = replica.group();
         open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
         return true;
     }
@@ -140,19 +156,40 @@ public final class PendingProposals implements CommandLog {
         if (entry.length > MAX_ENTRY_BYTES) {
             return RegionErrors.tooLarge(entry.length, MAX_ENTRY_BYTES);
         }
-        String full = store.writeRejection(peer.region(), entry.length, bringsRows);
+        String full = disk.writeRejection(replica.region(), entry.length, bringsRows);
         if (full != null && !makesRoom(command)) {
             return RegionErrors.diskFull(full);
         }
         try {
             if (change == null) {
-                peer.group().propose(entry);
+                replica.group().propose(entry);
             } else {
-                peer.group().propose(change.withContext(entry));
+                replica.group().propose(change.withContext(entry));
             }
             return null;
         } catch (ProposalDroppedException e) {
-            return RegionErrors.busy("Region " + peer.region().getId() + ": " + e.getMessage());
+            return RegionErrors.busy("Region " + replica.regionId() + ": " + e.getMessage());
+        }
+    }
+
+    /**
+     * Proposes that all replicas compute a checksum of the same state.
+     *
+     * @return the index of the entry, or 0 if the group accepts no proposal now
+     */
+    public long proposeCheck() {
+        RegionEntry entry = RegionEntry.newBuilder()
+                .setEpoch(replica.region().getEpoch())
+                .setComputeChecksum(true)
+                .build();
+        if (!replica.serving() || disk.writeRejection(replica.region(), entry.getSerializedSize(), true) != null) {
+            return 0;
+        }
+        try {
+            replica.group().propose(entry.toByteArray());
+            return replica.group().node().lastIndex();
+        } catch (ProposalDroppedException e) {
+            return 0;
         }
     }
 
@@ -160,12 +197,12 @@ public final class PendingProposals implements CommandLog {
     private boolean makesRoom(RegionEntry command) {
         return PeerSafePoint.isMove(command)
                 || command.hasRemoveRange()
-                || (command.getRemovedBytes() > 0 && store.hasRoomForGarbageCollection());
+                || (command.getRemovedBytes() > 0 && disk.hasRoomForGarbageCollection());
     }
 
     @Override
     public long lastIndex() {
-        return peer.group().node().lastIndex();
+        return replica.node().lastIndex();
     }
 
     /**
@@ -179,7 +216,7 @@ public final class PendingProposals implements CommandLog {
             if (next.index == entry.index() && next.term == entry.term()) {
                 proposal = next;
             } else {
-                finish(next, peer.notLeaderError());
+                finish(next, replica.notLeaderError());
             }
         }
         return proposal;
@@ -208,14 +245,14 @@ public final class PendingProposals implements CommandLog {
         }
         List<Finished> now = takeFinished();
         for (Finished each : now) {
-            peer.txn.unlatch(each.proposal.keys);
+            txn.unlatch(each.proposal.keys);
         }
         for (Finished each : now) {
-            peer.txn.unlock(each.proposal.keys, each.proposal.startTs);
+            txn.unlock(each.proposal.keys, each.proposal.startTs);
             each.answer();
         }
         for (Finished each : now) {
-            peer.txn.wake(each.proposal.keys);
+            txn.wake(each.proposal.keys);
         }
     }
 

@@ -19,7 +19,7 @@ import org.flotilladb.region.store.mvcc.KeySpan;
  * @param heard null if the age of the rows is unknown
  */
 public record ReadState(
-        RegionPeer peer,
+        ReplicaReads peer,
         Region region,
         KeySpan keys,
         long term,

@@ -7,8 +7,11 @@ import java.util.function.Predicate;
 import org.flotilladb.proto.Region;
 import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.LeaseClock.Lease;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.ReadState.Heard;
+import org.flotilladb.region.store.txn.KeyLatches;
+import org.flotilladb.region.store.txn.RegionTransactions;
 
 /**
  * Publishes the state that all reads outside the loop depend on. The replica serves the newest versions as the leader, or
@@ -31,8 +34,11 @@ public final class ReplicaReads {
     /** A read that waits until an entry is applied. */
     private record Waiter(long index, long sinceNs, CompletableFuture<Boolean> isVisible) {}
 
-    private final RegionPeer peer;
-    private final StoreContext store;
+    private final ReplicaState replica;
+    private final RegionTransactions txn;
+    private final PeerSafePoint safePoint;
+    private final ReadStates states;
+    private final StoreResources store;
     /** Null while the rows must not be read. */
     private volatile ReadState state;
     /** The last entry whose effect is visible to new storage snapshots. */
@@ -55,8 +61,16 @@ public final class ReplicaReads {
     /** Whether the Store is about to stop. */
     private boolean stopping;
 
-    ReplicaReads(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    ReplicaReads(
+            ReplicaState replica,
+            RegionTransactions txn,
+            PeerSafePoint safePoint,
+            ReadStates states,
+            StoreResources store) {
+        this.replica = replica;
+        this.txn = txn;
+        this.safePoint = safePoint;
+        this.states = states;
         this.store = store;
     }
 
@@ -73,17 +87,17 @@ public final class ReplicaReads {
     }
 
     private void publish(long visible) {
-        if (peer.group() == null || !peer.mayServeReads() || !peer.isInitialized()) {
+        if (!replica.mayServeReads()) {
             withdraw();
             return;
         }
-        Region region = peer.region();
-        RawNode node = peer.group().node();
-        boolean leads = peer.serving();
+        Region region = replica.region();
+        RawNode node = replica.node();
+        boolean leads = replica.serving();
         Lease lease = leads
-                ? peer.configChanges.usableLease(peer.group().lease())
-                : peer.group().replicaLease();
-        if (leads && peer.group().isResting() && store.failPoints().hit("resting-lease-kept")) {
+                ? replica.changes.usableLease(replica.group().lease())
+                : replica.group().replicaLease();
+        if (leads && replica.group().isResting() && store.failPoints().hit("resting-lease-kept")) {
             lease = Lease.FOREVER;
         }
         long awaited = lease == Lease.NONE ? 0 : awaitedIndex(leads);
@@ -103,16 +117,16 @@ public final class ReplicaReads {
                 ? before.keys()
                 : KeySpan.of(region.getStart().toByteArray(), region.getEnd().toByteArray());
         state = new ReadState(
-                peer, region, keys, node.term(), leads, lease, visible, awaited, unapplied(visible, awaited), heard);
-        store.readStates().replace(before, state);
+                this, region, keys, node.term(), leads, lease, visible, awaited, unapplied(visible, awaited), heard);
+        states.replace(before, state);
     }
 
     private long awaitedIndex(boolean leads) {
         if (!leads) {
-            return peer.group().node().lastIndex();
+            return replica.node().lastIndex();
         }
         // Without other replicas, a client can see an entry only after it is visible on this Store.
-        return peer.region().getPeersCount() > 1 ? peer.group().node().commitIndex() : 0;
+        return replica.region().getPeersCount() > 1 ? replica.node().commitIndex() : 0;
     }
 
     /** Reuses the entries of the last state, which readers may have parsed. No entry is replaced under a lease. */
@@ -127,32 +141,38 @@ public final class ReplicaReads {
         ReadState before = state;
         if (before != null
                 && before.unapplied() != UNLISTED
-                && before.term() == peer.group().node().term()
+                && before.term() == replica.node().term()
                 && before.awaitedIndex() > visible) {
             List<UnappliedEntry> listed = before.unapplied();
             entries.addAll(listed.subList((int) (visible - before.visibleIndex()), listed.size()));
         }
-        peer.group()
-                .node()
+        replica.node()
                 .entries(visible + entries.size() + 1, awaited)
                 .forEach(entry -> entries.add(UnappliedEntry.of(entry)));
         return entries.size() == awaited - visible ? entries : UNLISTED;
     }
 
     private Heard heard() {
-        RawNode node = peer.group().node();
+        RawNode node = replica.node();
         if (node.heardIndex() == 0) {
             return null;
         }
         Heard before = state == null ? null : state.heard();
         return before != null && before.asOf().untilNs() == node.heardAsOfNs()
                 ? before
-                : new Heard(peer.group().heardAsOf(), node.heardIndex());
+                : new Heard(replica.group().heardAsOf(), node.heardIndex());
+    }
+
+    /** Reads the clock, and returns whether this peer is certain to be the leader. */
+    boolean leaseHolds() {
+        ReadState now = state;
+        return (now != null && now.leads() && store.leases().holds(now.lease()))
+                || store.failPoints().hit("lease-kept");
     }
 
     private void withdraw() {
         if (state != null) {
-            store.readStates().replace(state, null);
+            states.replace(state, null);
             state = null;
         }
     }
@@ -179,9 +199,9 @@ public final class ReplicaReads {
             leaseRequested = true;
             maxIdleTicks =
                     soonUntilNs != null && store.clock().nanoTime() - soonUntilNs < 0 ? LONG_IDLE_TICKS : IDLE_TICKS;
-            peer.group().node().requestReplicaLease(store.leases().nowNs());
+            replica.node().requestReplicaLease(store.leases().nowNs());
         }
-        peer.wake();
+        replica.wake();
     }
 
     /**
@@ -192,8 +212,8 @@ public final class ReplicaReads {
         stopping = true;
         if (leaseRequested) {
             leaseRequested = false;
-            peer.group().node().wantReplicaLease(false);
-            peer.group().node().giveBackReplicaLease(nowNs);
+            replica.node().wantReplicaLease(false);
+            replica.node().giveBackReplicaLease(nowNs);
             return true;
         }
         return false;
@@ -201,18 +221,18 @@ public final class ReplicaReads {
 
     void tick(long nowNs) {
         if (anyWaiting) {
-            long arrivedUntilNs = nowNs - store.groupSettings().promiseNs() / 4;
+            long arrivedUntilNs = nowNs - store.settings().groups().promiseNs() / 4;
             endWaits(waiter -> waiter.sinceNs - arrivedUntilNs <= 0, false);
         }
         if (readArrived) {
             readArrived = false;
             idleTicks = 0;
             // The leader of a hibernated group has no lease.
-            peer.wake();
+            replica.wake();
         } else if (leaseRequested && ++idleTicks > maxIdleTicks) {
-            soonUntilNs = nowNs + LONG_IDLE_TICKS * store.groupSettings().tickNs();
+            soonUntilNs = nowNs + LONG_IDLE_TICKS * store.settings().groups().tickNs();
             leaseRequested = false;
-            peer.group().node().wantReplicaLease(false);
+            replica.node().wantReplicaLease(false);
         }
     }
 
@@ -235,6 +255,31 @@ public final class ReplicaReads {
     /** Null while the rows must not be read. */
     public ReadState state() {
         return state;
+    }
+
+    public Region region() {
+        return replica.region();
+    }
+
+    public long peerId() {
+        return replica.peerId();
+    }
+
+    public RegionLoad load() {
+        return replica.load;
+    }
+
+    public void raiseMaxTs(long readTs) {
+        txn.raiseMaxTs(readTs);
+    }
+
+    public KeyLatches latches() {
+        return txn.latches();
+    }
+
+    /** See {@link PeerSafePoint#allowsRead}. */
+    public boolean allowsRead(long readTs) {
+        return safePoint.allowsRead(readTs);
     }
 
     /** Records a read. Returns true if the loop must request a lease. */

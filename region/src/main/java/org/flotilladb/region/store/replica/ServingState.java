@@ -1,83 +1,154 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.proto.Region;
+import org.flotilladb.proto.Tombstone;
+import org.flotilladb.region.runtime.KvStore.KvBatch;
+import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.txn.RegionTransactions;
+
 /**
  * Whether a peer serves requests as the leader. A new leader serves after it has applied an entry of its own term and has
  * received a timestamp from the Placement Driver. Used by the loop alone.
  */
-public final class ServingState {
-    private final RegionPeer peer;
-    private final StoreContext store;
+final class ServingState {
+    private final ReplicaState replica;
+    private final ReplicaReads reads;
+    private final RegionTransactions txn;
+    private final PendingProposals proposals;
+    private final CommandAdmission admission;
+    private final ClusterDirectory cluster;
+    private final PeerHost host;
+    private final StoreResources store;
 
     /** The term in which this peer is the leader, or 0. */
     private long ledTerm;
-    /** The term in which this leader serves, or 0. */
-    private long serveTerm;
 
     private boolean timestampRequested;
 
-    ServingState(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
+    ServingState(
+            ReplicaState replica,
+            ReplicaReads reads,
+            RegionTransactions txn,
+            PendingProposals proposals,
+            CommandAdmission admission,
+            ClusterDirectory cluster,
+            PeerHost host,
+            StoreResources store) {
+        this.replica = replica;
+        this.reads = reads;
+        this.txn = txn;
+        this.proposals = proposals;
+        this.admission = admission;
+        this.cluster = cluster;
+        this.host = host;
         this.store = store;
-    }
-
-    long serveTerm() {
-        return serveTerm;
     }
 
     /** Whether this peer leads, but does not serve yet. */
     boolean isStarting() {
-        return ledTerm != 0 && serveTerm != ledTerm;
+        return ledTerm != 0 && replica.serveTerm != ledTerm;
     }
 
     /** Starts or ends serving after a change of the leader. Also called after every round. */
     void leadershipChanged() {
-        boolean leads = peer.group().node().isLeader();
-        long term = peer.group().node().term();
+        if (replica.removed || replica.quarantined) {
+            return;
+        }
+        reads.visible(replica.group().applied());
+        store.counters().waitedForLeaseHolders(replica.node().takeLeaseHolderWaitNs());
+        boolean leads = replica.node().isLeader();
+        long term = replica.node().term();
         if ((!leads || term != ledTerm) && ledTerm != 0) {
-            peer.stopServing();
+            stop();
         }
         if (leads && term != ledTerm) {
-            peer.liveness.begin(peer.region(), store.clock().nanoTime());
+            replica.liveness.begin(replica.region(), store.clock().nanoTime());
         }
         ledTerm = leads ? term : 0;
         if (leads
-                && serveTerm != term
+                && replica.serveTerm != term
                 && !timestampRequested
-                && !peer.witness.isHere()
-                && peer.group().applied() >= peer.group().node().termStartIndex()) {
+                && !replica.isWitness()
+                && replica.group().applied() >= replica.node().termStartIndex()) {
             // The order is a safety rule: apply an entry of the own term, then request a timestamp, then serve.
             timestampRequested = true;
             if (store.failPoints().hit("served-without-timestamp")) {
                 start(term, 0);
             } else {
-                store.freshTimestamp(ts -> start(term, ts));
+                cluster.freshTimestamp(ts -> start(term, ts));
             }
         }
-        peer.publish();
+        reads.publish();
     }
 
     private void start(long term, long freshTs) {
         // A second timestamp of the same term is ignored: the reader already depends on the first one.
-        if (peer.group().node().isLeader() && peer.group().node().term() == term && serveTerm != term) {
-            peer.txn.start(freshTs);
-            serveTerm = term;
-            peer.publish();
-            store.report(peer);
+        if (replica.node().isLeader() && replica.node().term() == term && replica.serveTerm != term) {
+            txn.start(freshTs);
+            replica.serveTerm = term;
+            reads.publish();
+            host.report(replica.regionId());
         }
     }
 
     /** Requests the timestamp again: the request or its response may be lost. */
-    public void retryTimestamp() {
+    void retryTimestamp() {
         if (isStarting()) {
             timestampRequested = false;
-            peer.leadershipChanged();
+            leadershipChanged();
         }
     }
 
-    /** Ends serving. Called before the peer releases its latches and locks. */
-    void stop() {
-        serveTerm = 0;
-        peer.reads.stop();
+    void publish() {
+        reads.publish();
+    }
+
+    /** Must be called when the applied entries are visible. */
+    void applied() {
+        txn.applied();
+        reads.visible(replica.group().applied());
+    }
+
+    /** Ends serving. Commands that wait are redirected to the new leader. */
+    private void stop() {
+        replica.serveTerm = 0;
         timestampRequested = false;
+        reads.stop();
+        replica.changes.reset();
+        txn.stop();
+        proposals.abandon("leadership of Region " + replica.regionId() + " was lost");
+        admission.rejectAll(replica.notLeaderError());
+        txn.rejectWaiting(replica.notLeaderError());
+    }
+
+    void quarantine() {
+        replica.quarantined = true;
+        stop();
+    }
+
+    void end() {
+        replica.removed = true;
+        stop();
+    }
+
+    void remove(Region without, long index, long term, KvBatch batch) {
+        // Reads end before the data is deleted.
+        end();
+        Tombstone.Builder tombstone = RegionData.newTombstone(replica.peerId(), without, index, term);
+        if (without.getPeersCount() > 0) {
+            // Without peers only the epoch of the Region is known.
+            tombstone.setRegion(without);
+        }
+        RegionData.remove(batch, replica.region(), tombstone.build(), store.failPoints());
+    }
+
+    void close(String reason) {
+        replica.closed = true;
+        proposals.close(reason);
+        admission.rejectAll(RegionErrors.notReady(reason));
+        reads.stop();
+        txn.rejectWaiting(RegionErrors.notReady(reason));
     }
 }

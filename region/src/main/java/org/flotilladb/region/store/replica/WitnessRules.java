@@ -14,45 +14,45 @@ public final class WitnessRules {
     /** The log that a Region with a witness keeps at least for a peer with rows that lags or is down. */
     static final long KEPT_LOG_BYTES = 64L << 20;
 
-    private final RegionPeer peer;
-    private final StoreContext store;
-    private final boolean here;
+    private final ReplicaState replica;
+    private final ClusterDirectory cluster;
 
-    WitnessRules(RegionPeer peer, StoreContext store) {
-        this.peer = peer;
-        this.store = store;
-        this.here = store.isWitness(store.storeId());
+    WitnessRules(ReplicaState replica, ClusterDirectory cluster) {
+        this.replica = replica;
+        this.cluster = cluster;
     }
 
     /** Whether this peer is a witness. */
     public boolean isHere() {
-        return here;
+        return replica.isWitness();
     }
 
     boolean isInRegion() {
-        return peer.region().getPeersList().stream().anyMatch(this::isWitness);
+        return replica.region().getPeersList().stream().anyMatch(this::isWitness);
     }
 
     private boolean isWitness(Peer member) {
-        return store.isWitness(member.getStoreId());
+        return cluster.isWitness(member.getStoreId());
     }
 
     public boolean hasRows(long peerId) {
-        return !store.isWitness(peer.liveness.storeOf(peer.region(), peerId));
+        return !cluster.isWitness(replica.liveness.storeOf(replica.region(), peerId));
     }
 
     /** The record of the Region without its witnesses. */
     public Region replicas() {
-        Region.Builder replicas = peer.region().toBuilder().clearPeers();
-        peer.region().getPeersList().stream().filter(each -> !isWitness(each)).forEach(replicas::addPeers);
+        Region.Builder replicas = replica.region().toBuilder().clearPeers();
+        replica.region().getPeersList().stream()
+                .filter(each -> !isWitness(each))
+                .forEach(replicas::addPeers);
         return replicas.build();
     }
 
     void tick(long nowNs) {
-        if (here && peer.group().node().isLeader()) {
+        if (isHere() && replica.node().isLeader()) {
             // A hibernated leader would not notice that a peer with rows has returned.
-            peer.wake();
-            peer.group().transferToLongestLog(this::hasRows, nowNs);
+            replica.wake();
+            replica.group().transferToLongestLog(this::hasRows, nowNs);
         }
     }
 }

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.flotilladb.proto.Deadlock;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockKeysResponse;
@@ -55,7 +56,7 @@ public final class WaitForGraph {
 
     /** Sends the waits to the Placement Driver's leader. The response arrives in the loop, or never. */
     public interface Detector {
-        void report(LockWaitsRequest.Builder waits);
+        void report(LockWaitsRequest.Builder waits, Consumer<LockWaitsResponse> answer);
     }
 
     private final Detector detector;
@@ -192,7 +193,7 @@ public final class WaitForGraph {
             }
         }
         reportedSome = request.getWaitsCount() > 0;
-        detector.report(request);
+        detector.report(request, this::receive);
     }
 
     /** Handles the deadlocks that the Placement Driver's leader has found. */

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.replica;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,6 @@ import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.store.common.QuorumCheck;
 import org.flotilladb.region.store.common.StoreSettings;
-import org.flotilladb.region.store.replica.StoreContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +40,7 @@ public final class DiskSpaceGuard {
      * @param addresses the address of each Store
      * @param isUnresponsive whether a Store has sent no message recently
      */
-    DiskSpaceGuard(StoreSettings settings, LongFunction<String> addresses, LongPredicate isSilent) {
+    public DiskSpaceGuard(StoreSettings settings, LongFunction<String> addresses, LongPredicate isSilent) {
         this.settings = settings;
         this.addresses = addresses;
         this.isUnresponsive = isSilent;
@@ -96,13 +95,19 @@ public final class DiskSpaceGuard {
         }
     }
 
-    /** Why this Store rejects a write of that size, or null. See {@link StoreContext#writeRejection}. */
-    String writeRejection(long bytes, boolean bringsRows) {
+    /** Why this Store rejects a write of that size, or null. */
+    public String writeRejection(long bytes, boolean bringsRows) {
         checkAfter(bytes);
         return bringsRows || halfReserveUsed ? full : null;
     }
 
-    /** See {@link StoreContext#writeRejection}. */
+    /**
+     * Why a leader must reject a write of that size, or null: the disk of this Store is full, or those of too many
+     * other peers are. This measures the free space again before the disk can be full.
+     *
+     * @param bringsRows whether the write adds rows. Other writes may use half of the reserve: they release locks that
+     *     block readers, or free space
+     */
     String writeRejection(Region region, long bytes, boolean bringsRows) {
         String own = writeRejection(bytes, bringsRows);
         return own == null && bringsRows && !fullStores.isEmpty() ? rejectionByMembers(region) : own;
