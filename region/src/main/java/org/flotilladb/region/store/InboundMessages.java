@@ -2,22 +2,27 @@ package org.flotilladb.region.store;
 
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.RaftBatch;
+import org.flotilladb.raft.Message;
 import org.flotilladb.region.group.RaftGroup;
+import org.flotilladb.region.group.RaftMessageCodec;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.StoreResources;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.host.HostedGroups;
+import org.flotilladb.region.store.host.ReplicaRegistry;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Receives Raft messages from other nodes, and passes them to the groups in the loop. Drops messages while too many
  * wait: Raft sends them again. {@link #receive} may be called on any thread.
  */
 final class InboundMessages {
+    private static final Logger LOG = LoggerFactory.getLogger(InboundMessages.class);
+
     /** With more queued messages the Store drops new ones, unless the queue is empty. */
     private static final long MAX_QUEUED_BYTES = 64L << 20;
 
@@ -25,32 +30,28 @@ final class InboundMessages {
     private final EventLoop loop;
     private final PlacementConnection cluster;
     private final ReplicaRegistry regions;
-    private final RaftMessageDispatcher messages;
-    private final LongSupplier now;
-    private final Consumer<RaftGroup> touch;
+    private final HostedGroups groups;
+    private final SetBackDetector setBacks;
+    private final RoundProcessor rounds;
     private final BooleanSupplier isRunning;
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    /**
-     * @param now the current time for a group; the groups may have to drop their leases first
-     * @param touch includes a group in the current round
-     */
     InboundMessages(
             StoreResources resources,
             EventLoop loop,
             PlacementConnection cluster,
             ReplicaRegistry regions,
-            RaftMessageDispatcher messages,
-            LongSupplier now,
-            Consumer<RaftGroup> touch,
+            HostedGroups groups,
+            SetBackDetector setBacks,
+            RoundProcessor rounds,
             BooleanSupplier isRunning) {
         this.resources = resources;
         this.loop = loop;
         this.cluster = cluster;
         this.regions = regions;
-        this.messages = messages;
-        this.now = now;
-        this.touch = touch;
+        this.groups = groups;
+        this.setBacks = setBacks;
+        this.rounds = rounds;
         this.isRunning = isRunning;
     }
 
@@ -75,7 +76,7 @@ final class InboundMessages {
 
     private void handle(RaftBatch batch, String senderAddress) {
         if (cluster.isOther(batch.getFromStore())) {
-            if (!messages.accepts(batch)) {
+            if (!setBacks.accepts(batch)) {
                 return;
             }
             regions.hibernation().heard(batch.getFromStore(), batch.getLife());
@@ -86,11 +87,24 @@ final class InboundMessages {
     }
 
     private void step(GroupMessage wire) {
-        RaftMessageDispatcher.Incoming incoming =
-                messages.accept(wire, resources.leases().nowNs());
-        if (incoming != null) {
-            incoming.group().step(incoming.message(), now.getAsLong());
-            touch.accept(incoming.group());
+        Message message;
+        try {
+            message = RaftMessageCodec.fromProto(wire.getMessage());
+        } catch (IllegalArgumentException e) {
+            LOG.warn("Dropping a message of group {}: {}", wire.getGroupId(), e.getMessage());
+            return;
+        }
+        if (message.type().isLocal()) {
+            LOG.warn(
+                    "Dropping a message {} of group {}: peers do not send messages of this type",
+                    message.type(),
+                    wire.getGroupId());
+            return;
+        }
+        RaftGroup group = groups.receive(wire, message);
+        if (group != null) {
+            group.step(message, rounds.now());
+            rounds.touch(group);
         }
     }
 }

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.RaftGroup;
-import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
-import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.common.StoreResources;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
-import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.host.HostedGroups;
+import org.flotilladb.region.store.host.RaftOutbox;
+import org.flotilladb.region.store.host.ReplicaRegistry;
+import org.flotilladb.region.store.replica.HostedPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +23,9 @@ final class RoundProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(RoundProcessor.class);
 
     private final StoreResources resources;
-    private final PlacementHost placement;
+    private final HostedGroups hosted;
     private final ReplicaRegistry regions;
-    private final RaftMessageDispatcher messages;
+    private final RaftOutbox messages;
     private final LogSyncer syncer;
 
     /** The groups that take part in the current round. */
@@ -39,12 +39,12 @@ final class RoundProcessor {
 
     RoundProcessor(
             StoreResources resources,
-            PlacementHost placement,
+            HostedGroups hosted,
             ReplicaRegistry regions,
-            RaftMessageDispatcher messages,
+            RaftOutbox messages,
             LogSyncer syncer) {
         this.resources = resources;
-        this.placement = placement;
+        this.hosted = hosted;
         this.regions = regions;
         this.messages = messages;
         this.syncer = syncer;
@@ -53,9 +53,7 @@ final class RoundProcessor {
     /** Includes a group in the current round, because it may have work. */
     void touch(RaftGroup group) {
         touched.put(group.groupId(), group);
-        if (group.groupId() != PlacementGroup.GROUP_ID) {
-            regions.touched(group);
-        }
+        regions.touched(group);
     }
 
     /**
@@ -68,8 +66,7 @@ final class RoundProcessor {
             LOG.warn(
                     "Dropping all leases: the wall clock has run ahead of the monotonic clock, so the machine may have been"
                             + " suspended, or its clock was set");
-            placement.suspectClock(now);
-            for (RegionPeer peer : regions.all()) {
+            for (HostedPeer peer : hosted.all()) {
                 peer.group().suspectClock(now);
                 touch(peer.group());
             }
@@ -102,12 +99,12 @@ final class RoundProcessor {
                 // A response may have caused new proposals.
             }
         } while (regions.resumeWaiting());
-        placement.removeLeaving();
-        regions.removeLeaving();
-        regions.intake().discardUnused();
-        regions.outgoing().createRequested(regions);
+        hosted.endRound();
         for (RaftGroup group : new ArrayList<>(touched.values())) {
-            leadershipChanged(group);
+            HostedPeer peer = hosted.get(group.groupId());
+            if (peer != null) {
+                peer.leadershipChanged();
+            }
         }
         touched.clear();
         messages.flush();
@@ -120,7 +117,7 @@ final class RoundProcessor {
                 return true;
             }
         }
-        return syncer.synced() > released || regions.hasLeaving();
+        return syncer.synced() > released || hosted.hasLeaving();
     }
 
     /** Sends the messages whose fsync has ended. The groups may then have entries to commit or apply. */
@@ -131,9 +128,9 @@ final class RoundProcessor {
         released = syncer.synced();
         for (Iterator<RaftGroup> groups = unsynced.values().iterator(); groups.hasNext(); ) {
             RaftGroup group = groups.next();
-            RegionPeer peer = regions.get(group.groupId());
-            boolean isOpen = peer != null ? peer.group() == group : placement.raft() == group;
-            if (!isOpen || !group.synced(released, messages::send)) {
+            HostedPeer peer = hosted.get(group.groupId());
+            boolean isOpen = peer != null && peer.group() == group;
+            if (!isOpen || !group.synced(released, hosted::send)) {
                 groups.remove();
             }
             if (isOpen) {
@@ -163,7 +160,7 @@ final class RoundProcessor {
         boolean later = true;
         boolean applies = false;
         for (RaftGroup group : ready) {
-            if (group.collect(batch, messages::send)) {
+            if (group.collect(batch, hosted::send)) {
                 sync = true;
                 entries += group.newEntries();
                 later &= group.maySyncLater();
@@ -171,8 +168,7 @@ final class RoundProcessor {
             applies |= group.hasUnapplied();
         }
         messages.flush();
-        placement.beginInstall(ready);
-        regions.intake().begin(ready);
+        hosted.beginInstalls(ready);
         if (!batch.isEmpty()) {
             if (sync) {
                 syncer.writeDurably(batch, entries, later);
@@ -185,14 +181,13 @@ final class RoundProcessor {
         ApplyBatch effects = new ApplyBatch(resources.data());
         for (RaftGroup group : ready) {
             group.written(syncer.written());
-            if (group.synced(syncer.synced(), messages::send)) {
+            if (group.synced(syncer.synced(), hosted::send)) {
                 unsynced.put(group.groupId(), group);
             }
             group.apply(effects);
         }
         effects.write();
-        placement.finishInstall();
-        regions.intake().finish();
+        hosted.finishInstalls();
         messages.flush();
         for (RaftGroup group : ready) {
             group.finish();
@@ -209,20 +204,9 @@ final class RoundProcessor {
             return;
         }
         for (RaftGroup group : ready) {
-            RegionPeer peer = group.groupId() == PlacementGroup.GROUP_ID ? null : regions.get(group.groupId());
+            HostedPeer peer = hosted.get(group.groupId());
             if (peer != null) {
-                peer.reads().publish();
-            }
-        }
-    }
-
-    private void leadershipChanged(RaftGroup group) {
-        if (group.groupId() == PlacementGroup.GROUP_ID) {
-            placement.leadershipChanged();
-        } else {
-            RegionPeer peer = regions.get(group.groupId());
-            if (peer != null) {
-                peer.leadershipChanged();
+                peer.publish();
             }
         }
     }

@@ -12,11 +12,11 @@ import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
+import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.StoreHeartbeat;
-import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.LeaseClock;
@@ -35,7 +35,6 @@ import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.cluster.PlacementConnection;
-import org.flotilladb.region.store.cluster.PlacementHost;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
@@ -45,9 +44,13 @@ import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
-import org.flotilladb.region.store.lifecycle.IncomingSnapshots;
-import org.flotilladb.region.store.lifecycle.OutgoingSnapshots;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.host.HostedGroups;
+import org.flotilladb.region.store.host.IncomingSnapshots;
+import org.flotilladb.region.store.host.OutgoingSnapshots;
+import org.flotilladb.region.store.host.PlacementHost;
+import org.flotilladb.region.store.host.RaftOutbox;
+import org.flotilladb.region.store.host.ReplicaRegistry;
+import org.flotilladb.region.store.host.RoundWork;
 import org.flotilladb.region.store.maintenance.RangeDeleter;
 import org.flotilladb.region.store.maintenance.RegionMaintenance;
 import org.flotilladb.region.store.maintenance.SafePointPropagator;
@@ -58,6 +61,7 @@ import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
 import org.flotilladb.region.store.read.NewestRequests;
 import org.flotilladb.region.store.read.TimestampRequests;
+import org.flotilladb.region.store.replica.HostedPeer;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.ReplicaReads;
@@ -113,7 +117,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     private final NewestReader newest;
     private final LogSyncer syncer;
     private final RoundProcessor rounds;
-    private final LogTruncator truncator;
+    private final HostedGroups groups;
     private final SpaceReclaimer space;
     private final SetBackDetector setBacks;
     private final StopState stop = new StopState();
@@ -149,18 +153,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         known = ClusterRecord.read(data);
         long life = random.fork("life").nextLong();
         cluster = new PlacementConnection(settings, clock, transport, loop, data, this::carryOut, life);
+        RaftOutbox messages = new RaftOutbox(transport, cluster, (address, batch) -> describe(address, batch, life));
+        RoundWork round = new RoundWork(messages, this::touch, resources);
         placement = new PlacementHost(
-                settings,
-                clock,
-                leases,
-                random.fork("placement"),
-                logs,
-                data,
-                cluster,
-                known,
-                new PlacementListener(),
-                loop::submit,
-                this::touch);
+                resources, random.fork("placement"), cluster, round, known, this::clusterKnown, loop::submit);
         cluster.setPlacementHost(placement);
         health = new ReplicaHealth(settings, clock, background, loop, logs, data, counters);
         LocalReader.Failed unreadable = (peer, rangeVersion, e) ->
@@ -169,7 +165,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         incoming = new IncomingSnapshots(
                 settings.members(), data, clock, background, transport, loop, settings.failPoints());
-        regions = new ReplicaRegistry(resources, random, cluster, byKey, outgoing, incoming, health, this::touch);
+        regions = new ReplicaRegistry(resources, random, cluster, byKey, outgoing, incoming, health, round);
+        groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);
         // The keys of other processes do not show what the application here reads.
@@ -187,9 +184,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         watch = new RegionMaintenance(
                 settings, clock, regions, work, safePoints, counters, cluster, cluster::executeInstructions);
         setBacks = new SetBackDetector(logs, data, cluster, this::groupRecords, life);
-        RaftMessageDispatcher messages =
-                new RaftMessageDispatcher(settings, transport, cluster, placement, regions, counters, setBacks, life);
-        regions.connect(messages, watch);
+        regions.connect(watch);
         health.connect(regions, messages);
         space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
         requests = new RequestDispatcher(
@@ -207,10 +202,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 space,
                 stop::reason);
         syncer = new LogSyncer(resources, loop, syncTimes);
-        rounds = new RoundProcessor(resources, placement, regions, messages, syncer);
-        truncator = new LogTruncator(resources, placement, regions);
-        inbound = new InboundMessages(
-                resources, loop, cluster, regions, messages, rounds::now, this::touch, stop::isRunning);
+        rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
+        inbound = new InboundMessages(resources, loop, cluster, regions, groups, setBacks, rounds, stop::isRunning);
         stop.onFailure(List.of(
                 watch::close,
                 () -> regions.close(stop.reason()),
@@ -277,8 +270,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         ticks++;
         syncer.tick();
         long now = rounds.now();
-        placement.tick(now);
-        regions.tick(now);
+        groups.tick(now);
         watch.tick();
         newest.tick();
         resources.data().tick();
@@ -295,7 +287,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             cluster.announceEnd(activity());
         }
         if (ticks % COMPACT_EVERY_TICKS == 0) {
-            truncator.truncate();
+            groups.truncateLogs();
         }
         space.tick();
         setBacks.tick();
@@ -305,9 +297,13 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     private List<Region> groupRecords() {
-        List<Region> records = new ArrayList<>(List.of(placement.record()));
-        regions.all().forEach(peer -> records.add(peer.region()));
-        return records;
+        return groups.all().stream().map(HostedPeer::region).toList();
+    }
+
+    private void describe(String address, RaftBatch.Builder batch, long life) {
+        counters.messageSent();
+        setBacks.describe(
+                address, batch.setLife(life).setDiskFull(regions.disk().isFull()));
     }
 
     /** Handles rows that a background task could not read. Any thread. */
@@ -496,19 +492,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             ClusterRecord.write(resources.data(), now);
         }
         cluster.setKnown(now);
-        regions.open(now.getInit());
-    }
-
-    private final class PlacementListener implements PlacementHost.Listener {
-        @Override
-        public void begun(KnownCluster now) {
-            clusterKnown(now);
-        }
-
-        @Override
-        public void changed(Region members, long storesVersion, List<StoreInfo> stores) {
-            cluster.changed(members, storesVersion, stores);
-        }
+        groups.openRegions(now.getInit());
     }
 
     public long storeId() {
@@ -554,7 +538,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     /** All peers, with the Placement Driver's peer first. Must be called in the loop, or while the loop is idle. */
     public List<PeerView> peers() {
         List<PeerView> views = new ArrayList<>();
-        if (placement.isHere()) {
+        if (placement.group() != null) {
             views.add(placement.view());
         }
         views.addAll(regions.views());
@@ -596,10 +580,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     public void handOver(IntConsumer left) {
         loop.submit(() -> {
             regions.releaseReplicaLeases();
-            List<RaftGroup> still =
-                    stop.isRunning() ? LeaderTransfer.begin(placement.raft(), regions.all(), rounds.now()) : List.of();
-            still.forEach(this::touch);
-            left.accept(still.size());
+            left.accept(stop.isRunning() ? groups.transferLeaders(rounds.now()) : 0);
         });
     }
 

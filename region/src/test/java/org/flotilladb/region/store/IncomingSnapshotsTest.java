@@ -23,7 +23,7 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.SnapshotChecksum;
-import org.flotilladb.region.store.lifecycle.IncomingSnapshots;
+import org.flotilladb.region.store.host.IncomingSnapshots;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -63,7 +63,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private final long incarnation;
     private final PlacementContacts contacts = new PlacementContacts();
     private final StoreAddresses addresses = new StoreAddresses();
-    private PlacementHost host;
+    private LocalPlacement host;
     private KnownCluster known = KnownCluster.getDefaultInstance();
     private final TimestampLimit timestamps;
     private volatile int clusterVersion;
@@ -120,7 +120,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /** Must be called before any other method. */
-    public void setPlacementHost(PlacementHost placement) {
+    public void setPlacementHost(LocalPlacement placement) {
         host = placement;
     }
 
@@ -252,7 +252,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     }
 
     /** The response to a request for the Placement Driver when this node has no peer of it. */
-    PlacementResponse answerWithoutPeer(PlacementRequest request) {
+    public PlacementResponse answerWithoutPeer(PlacementRequest request) {
         if (request.hasClusterInfo()) {
             return PlacementResponse.newBuilder()
                     .setClusterInfo(ClusterInfoResponse.newBuilder()

@@ -1,5 +1,5 @@
 /**
- * Connects a Store with the Placement Driver, and runs the Placement Driver's peer if the node has one.
+ * Connects a Store with the Placement Driver.
  *
  * <p>Used by the Store's loop, except for the methods that say "any thread".
  */

@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.QuorumCheck;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.replica.ConsistencyChecker;
+import org.flotilladb.region.store.replica.HostedPeer;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +59,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
         void sendReplicaCheck(Region region, long fromPeer, long toStore, long toPeer, ReplicaCheck about);
 
         /** Tells the sender of a message that its peer was removed from the Region. */
-        void removed(RegionPeer peer, GroupMessage wire, Message message);
+        void removed(HostedPeer peer, GroupMessage wire, Message message);
     }
 
     public ReplicaHealth(

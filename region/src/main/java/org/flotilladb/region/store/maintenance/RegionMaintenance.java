@@ -9,7 +9,7 @@ import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.store.cluster.RegionHeartbeatSender;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreSettings;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.host.ReplicaRegistry;
 import org.flotilladb.region.store.replica.RegionLoad;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.ReportedState;

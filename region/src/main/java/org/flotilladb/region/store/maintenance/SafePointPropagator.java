@@ -20,7 +20,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounters;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.host.ReplicaRegistry;
 import org.flotilladb.region.store.mvcc.VersionCollector;
 import org.flotilladb.region.store.mvcc.VersionCollector.Old;
 import org.flotilladb.region.store.replica.RegionPeer;

@@ -10,7 +10,7 @@ import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.StoreResources;
-import org.flotilladb.region.store.lifecycle.ReplicaRegistry;
+import org.flotilladb.region.store.host.ReplicaRegistry;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

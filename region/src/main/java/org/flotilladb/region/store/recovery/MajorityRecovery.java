@@ -24,9 +24,9 @@ import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
-import org.flotilladb.region.store.cluster.PlacementInstaller;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.host.PlacementHost;
 import org.flotilladb.region.store.recovery.SurvivingStore.Position;
 
 /**
@@ -273,7 +273,7 @@ public final class MajorityRecovery {
         }
         if (keepsPlacement) {
             Position last = store.position(PlacementGroup.GROUP_ID);
-            PlacementInstaller.schedule(
+            PlacementHost.schedule(
                     PlacementInstall.newBuilder()
                             .setSnapshot(state)
                             .setIndex(last.index() + 1)

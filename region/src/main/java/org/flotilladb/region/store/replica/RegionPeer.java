@@ -30,7 +30,7 @@ import org.flotilladb.region.store.txn.WaitForGraph;
  * One replica of one Region, as the rest of the Store sees it. The constructor builds its parts from the bottom up, and
  * each part receives only earlier ones. The Store's loop calls everything, except for the methods that say "any thread".
  */
-public final class RegionPeer implements RegionLeader {
+public final class RegionPeer implements HostedPeer, RegionLeader {
     /**
      * What the peers of a Store share. Only the constructor of a peer reads this.
      *
@@ -114,15 +114,17 @@ public final class RegionPeer implements RegionLeader {
 
     // ---- the replica -----------------------------------------------------------------------------------------------
 
+    @Override
     public long peerId() {
         return replica.peerId();
     }
 
-    /** Whether the peer knows its range and its members. An uninitialized peer waits for a Raft snapshot. */
+    @Override
     public boolean isInitialized() {
         return region().getPeersCount() > 0;
     }
 
+    @Override
     public RaftGroup group() {
         return replica.group();
     }
@@ -138,6 +140,7 @@ public final class RegionPeer implements RegionLeader {
         return RegionData.contains(region(), key);
     }
 
+    @Override
     public boolean removed() {
         return replica.removed;
     }
@@ -152,6 +155,7 @@ public final class RegionPeer implements RegionLeader {
         servingState.quarantine();
     }
 
+    @Override
     public PeerLivenessTracker liveness() {
         return replica.liveness;
     }
@@ -186,12 +190,7 @@ public final class RegionPeer implements RegionLeader {
 
     // ---- changes of the record -------------------------------------------------------------------------------------
 
-    /**
-     * Replaces the peer's data by a tombstone.
-     *
-     * @param without the Region without this peer
-     * @param index of the entry that removed the peer, or 0 if it is unknown
-     */
+    @Override
     public void remove(Region without, long index, long term, KvBatch batch) {
         servingState.remove(without, index, term, batch);
     }
@@ -238,9 +237,12 @@ public final class RegionPeer implements RegionLeader {
         return admission.resume();
     }
 
-    /**
-     * Publishes the state of the peer to local readers, and reacts to a change of the leader. Called after every round.
-     */
+    @Override
+    public void publish() {
+        reads.publish();
+    }
+
+    @Override
     public void leadershipChanged() {
         servingState.leadershipChanged();
     }
@@ -284,6 +286,11 @@ public final class RegionPeer implements RegionLeader {
 
     // ---- other peers -----------------------------------------------------------------------------------------------
 
+    @Override
+    public boolean canServe(long otherPeerId) {
+        return witness.hasRows(otherPeerId);
+    }
+
     /** The Store of the leader that this peer follows, or 0. */
     public long leaderStore() {
         long leader = group().node().leader();
@@ -315,11 +322,6 @@ public final class RegionPeer implements RegionLeader {
                                 * store.settings().groups().tickNs();
     }
 
-    /** Whether the peer has received no message for the down time. Returns true once in that time. */
-    public boolean isForgotten(long nowNs, MemberSettings members) {
-        return liveness().isForgotten(nowNs, members.peerDownNs());
-    }
-
     // ---- reports to the Placement Driver ---------------------------------------------------------------------------
 
     /** The heartbeat of the Region, which its leader sends. */
@@ -346,7 +348,7 @@ public final class RegionPeer implements RegionLeader {
 
     // ---- proposals without a client --------------------------------------------------------------------------------
 
-    /** Proposes to truncate the log, if that frees enough of it. */
+    @Override
     public void compact(LogLimit keep, MemberSettings members) {
         long nowNs = store.clock().nanoTime();
         // A peer that lacks more bytes than the Region has gets a Raft snapshot instead: that is shorter.

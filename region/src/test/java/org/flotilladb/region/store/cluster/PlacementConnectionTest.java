@@ -6,21 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
+import org.flotilladb.proto.Region;
 import org.flotilladb.region.group.GroupSettings;
-import org.flotilladb.region.group.LeaseClock;
-import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.ManualClock;
-import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
-import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.junit.jupiter.api.Assertions;
@@ -57,22 +56,31 @@ class PlacementConnectionTest {
             EventLoop loop = new EventLoop(scheduler, true, () -> {}, Assertions::fail);
             PlacementConnection connection =
                     new PlacementConnection(settings, clock, new Nodes(redirects), loop, data, request -> {}, 1);
-            connection.setPlacementHost(new PlacementHost(
-                    settings,
-                    clock,
-                    new LeaseClock(clock, GroupSettings.DEFAULT, FailPoints.OFF),
-                    new SeededRandom(7),
-                    new MemoryLogStore(),
-                    data,
-                    connection,
-                    null,
-                    null,
-                    loop::submit,
-                    group -> {}));
+            connection.setPlacementHost(new NoLeader());
             connection.setKnown(KnownCluster.newBuilder().setStoreId(1).build());
             loop.submit(() -> connection.askLeader(PlacementRequest.getDefaultInstance(), answers::add));
             loop.awaitIdle();
         }
+    }
+
+    private static final class NoLeader implements LocalPlacement {
+        @Override
+        public void handle(PlacementRequest request, Consumer<PlacementResponse> answer) {
+            throw new AssertionError("the own member does not lead");
+        }
+
+        @Override
+        public String leader() {
+            return null;
+        }
+
+        @Override
+        public int clusterVersion() {
+            return ClusterVersion.INITIAL;
+        }
+
+        @Override
+        public void learn(Region members, long index, long term) {}
     }
 
     private final class Nodes implements MessageTransport {

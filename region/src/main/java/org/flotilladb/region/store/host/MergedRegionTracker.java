@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import java.util.List;
 import java.util.TreeMap;
@@ -27,7 +27,7 @@ public final class MergedRegionTracker {
     private final PlacementConnection cluster;
     private final int maxNamed;
     private final TreeMap<Long, Survey> pending = new TreeMap<>();
-    private ReplicaRegistry.Notices notices;
+    private final RaftOutbox notices;
 
     /** The Stores that were asked, and their responses. */
     private static final class Survey {
@@ -47,14 +47,11 @@ public final class MergedRegionTracker {
         }
     }
 
-    MergedRegionTracker(ReplicaRegistry regions, PlacementConnection cluster, int maxNamed) {
+    MergedRegionTracker(ReplicaRegistry regions, PlacementConnection cluster, RaftOutbox notices, int maxNamed) {
+        this.notices = notices;
         this.regions = regions;
         this.cluster = cluster;
         this.maxNamed = maxNamed;
-    }
-
-    void setNotices(ReplicaRegistry.Notices notices) {
-        this.notices = notices;
     }
 
     /** Whether the target's record has space for the source and for the Regions that the source names. */
@@ -76,7 +73,8 @@ public final class MergedRegionTracker {
         Survey survey = pending.get(region.getId());
         if (survey == null || survey.version() != region.getEpoch().getRangeVersion()) {
             pending.keySet()
-                    .removeIf(id -> regions.get(id) == null || !regions.get(id).serving());
+                    .removeIf(id ->
+                            regions.get(id) == null || !regions.existing(id).serving());
             survey = new Survey(
                     MergeTransitions.naming(region, each -> each.getRangeVersion() <= upToVersion),
                     nowNs - REQUEST_EVERY_NS);

@@ -1,71 +1,80 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.SnapshotInstall;
 import org.flotilladb.proto.SnapshotOffer;
 import org.flotilladb.raft.Message;
-import org.flotilladb.region.group.RaftGroup;
-import org.flotilladb.region.placement.PlacementGroup;
+import org.flotilladb.raft.RaftInvariantException;
+import org.flotilladb.raft.Snapshot;
+import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.runtime.KvStore.Family;
+import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
-import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives Raft snapshots from other Stores. {@link IncomingSnapshots} fetches the rows after a leader's offer. Then
  * the Raft group gets the message, and if it accepts the snapshot, {@link SnapshotInstaller} replaces the peer's data in the
  * same round. Used by the loop alone.
  */
-public final class SnapshotReceiver implements IncomingSnapshots.Listener {
+final class SnapshotReceiver implements IncomingSnapshots.Listener {
     private final ReplicaRegistry regions;
     private final SnapshotInstaller installer;
     private final IncomingSnapshots incoming;
-    private final PeersByKey byKey;
     private final PlacementConnection cluster;
     private final StoreResources resources;
+    private final RaftOutbox notices;
+    private final KvStore data;
+
+    /** The quarantined peers of merged Regions that the running installations remove. */
+    private final List<QuarantinedPeers.QuarantinedPeer> claimed = new ArrayList<>();
     /**
      * The snapshots that the Raft groups were offered in this round, by peer; null once a group has accepted its own.
      */
-    private final LinkedHashMap<RegionPeer, IncomingSnapshots.Arrived> offered = new LinkedHashMap<>();
-
-    private ReplicaRegistry.Notices notices;
+    private final LinkedHashMap<RegionPeer, IncomingSnapshots.@Nullable Arrived> offered = new LinkedHashMap<>();
 
     SnapshotReceiver(
             ReplicaRegistry regions,
             SnapshotInstaller installer,
             IncomingSnapshots incoming,
-            PeersByKey byKey,
             PlacementConnection cluster,
+            RaftOutbox notices,
             StoreResources resources) {
+        this.notices = notices;
+        this.data = resources.data();
         this.resources = resources;
         this.regions = regions;
         this.installer = installer;
         this.incoming = incoming;
-        this.byKey = byKey;
         this.cluster = cluster;
-    }
-
-    void setNotices(ReplicaRegistry.Notices notices) {
-        this.notices = notices;
     }
 
     /** Completes the installations that a crash has interrupted. Must be called before any peer is opened. */
     void recover() {
-        installer.recover();
+        for (SnapshotInstall note : RegionData.installs(data)) {
+            installer.recover(install(note, () -> recordOf(note.getRegion().getId())));
+        }
+        data.collections().forEach(data::dropCollection);
     }
 
     /** Handles a leader's offer. The group gets the message after all rows have arrived. */
-    public void handleOffer(RegionPeer peer, GroupMessage wire, Message message) {
+    void handleOffer(RegionPeer peer, GroupMessage wire, Message message) {
         SnapshotOffer snapshot = IncomingSnapshots.parse(message);
         String address = snapshot == null ? null : cluster.addressOf(snapshot.getStoreId());
-        if (address == null || message.term() < peer.group().node().term()) {
+        if (snapshot == null
+                || address == null
+                || message.term() < peer.group().node().term()) {
             return;
         }
         IncomingSnapshots.Offer offer = new IncomingSnapshots.Offer(
@@ -125,7 +134,7 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
      */
     private boolean conflicts(RegionPeer peer, Region snapshot) {
         boolean meets = peer.group().applyingWaits();
-        for (Map.Entry<RegionPeer, IncomingSnapshots.Arrived> each : offered.entrySet()) {
+        for (Map.Entry<RegionPeer, IncomingSnapshots.@Nullable Arrived> each : offered.entrySet()) {
             RegionPeer other = each.getKey();
             // A newer snapshot of the same Region replaces the older one, so it is no conflict.
             meets |= other != peer
@@ -142,59 +151,99 @@ public final class SnapshotReceiver implements IncomingSnapshots.Listener {
                 || MergeTransitions.names(offered, peer.region().getId());
     }
 
-    private IncomingSnapshots.Arrived takeOffered(RegionPeer peer) {
+    private IncomingSnapshots.@Nullable Arrived takeOffered(RegionPeer peer) {
         return offered.replace(peer, null);
     }
 
-    /** Starts to install the snapshots that groups have accepted in this step, before the log is written. */
-    public void begin(List<RaftGroup> groups) {
-        List<SnapshotInstaller.Install> installs = new ArrayList<>();
-        List<QuarantinedPeers.QuarantinedPeer> allOut = new ArrayList<>();
-        for (RaftGroup group : groups) {
-            if (group.groupId() != PlacementGroup.GROUP_ID && group.installing() != null) {
-                RegionPeer peer = regions.get(group.groupId());
-                peer.beforeRowsReplaced();
-                IncomingSnapshots.Arrived arrived = takeOffered(peer);
-                Region region = arrived == null
-                        ? Region.getDefaultInstance()
-                        : arrived.offer().snapshot().getRegion();
-                List<RegionPeer> passed = regions.merges().mergedInto(region);
-                passed.forEach(regions.merges()::beforeReplaced);
-                // After another split, two Regions may name the same merged Region. Only the first one removes its
-                // rows.
-                List<QuarantinedPeers.QuarantinedPeer> out =
-                        new ArrayList<>(regions.health().corrupt().mergedInto(region));
-                out.removeAll(allOut);
-                allOut.addAll(out);
-                installs.add(new SnapshotInstaller.Install(peer, arrived, group.installing(), passed, out));
+    /** Prepares the installation of a snapshot that the group has accepted. It removes the peers of merged Regions. */
+    void accepted(RegionPeer peer, Snapshot snapshot) {
+        peer.beforeRowsReplaced();
+        IncomingSnapshots.Arrived arrived = takeOffered(peer);
+        Snapshot received = arrived == null ? null : arrived.offer().message().snapshot();
+        if (arrived == null
+                || received == null
+                || received.index() != snapshot.index()
+                || received.term() != snapshot.term()) {
+            throw new RaftInvariantException(peer.group() + " accepts " + snapshot + ", but has received the rows of "
+                    + (received == null ? "none" : received));
+        }
+        Region region = arrived.offer().snapshot().getRegion();
+        List<RegionPeer> merged = regions.merges().mergedInto(region);
+        merged.forEach(regions.merges()::beforeReplaced);
+        // After another split, two Regions may name the same merged Region. Only the first one removes its rows.
+        List<QuarantinedPeers.QuarantinedPeer> quarantined =
+                new ArrayList<>(regions.health().corrupt().mergedInto(region));
+        quarantined.removeAll(claimed);
+        claimed.addAll(quarantined);
+        SnapshotInstall.Builder note = SnapshotInstall.newBuilder()
+                .setRegion(region)
+                .setIndex(snapshot.index())
+                .setTerm(snapshot.term())
+                .setRows(arrived.rows());
+        merged.forEach(each -> note.addMerged(each.region()));
+        quarantined.forEach(each -> note.addMerged(each.region()));
+        installer.add(install(note.build(), peer::region), () -> {
+            // The files are needed until the new state is durable.
+            incoming.discard(arrived);
+            merged.forEach(regions::removed);
+            quarantined.forEach(regions.health().corrupt()::deleteLog);
+            claimed.clear();
+            regions.installed(peer, region);
+        });
+    }
+
+    /** @param before the record that the snapshot replaces; without members if there is none */
+    private SnapshotInstaller.Install install(SnapshotInstall note, Supplier<Region> before) {
+        long id = note.getRegion().getId();
+        return new SnapshotInstaller.Install(
+                id,
+                note.getIndex(),
+                note.getTerm(),
+                RegionData.key('i', id),
+                note.toByteArray(),
+                () -> takeIn(note, before.get()));
+    }
+
+    private KvBatch takeIn(SnapshotInstall note, Region before) {
+        Region region = note.getRegion();
+        KvBatch clear = data.batch();
+        boolean keepOld = resources.failPoints().hit("old-rows-kept");
+        if (before.getPeersCount() > 0 && !keepOld && RegionData.hasRows(data, before)) {
+            RegionData.delete(clear, before);
+        }
+        if (!keepOld && RegionData.hasRows(data, region)) {
+            RegionData.delete(clear, region);
+        }
+        for (Region merged : note.getMergedList()) {
+            if (RegionData.hasRows(data, merged)) {
+                RegionData.delete(clear, merged);
             }
         }
-        installer.begin(installs);
-    }
-
-    /** Whether the installation of a snapshot for this peer is not complete. */
-    boolean isInstalling(RegionPeer peer) {
-        return installer.isInstalling(peer);
-    }
-
-    /** Completes the installations after the log is written. */
-    public void finish() {
-        for (SnapshotInstaller.Install install : installer.finish()) {
-            Region region = install.arrived().offer().snapshot().getRegion();
-            RegionPeer peer = install.peer();
-            install.merged().forEach(regions::removed);
-            install.quarantined().forEach(regions.health().corrupt()::deleteLog);
-            byKey.remove(peer);
-            peer.installed(region);
-            regions.merges().changed(peer);
-            regions.health().checks().replaced(region.getId());
-            byKey.add(peer);
-            resources.counters().installed();
+        if (!clear.isEmpty()) {
+            data.write(clear);
         }
+        data.ingest(note.getRows());
+        KvBatch end = data.batch();
+        end.put(Family.META, RegionData.regionKey(region.getId()), region.toByteArray());
+        for (Region merged : note.getMergedList()) {
+            // The known record of the merged Region may not be the last one. With the highest peer id, the tombstone
+            // excludes all of its peers.
+            RegionData.buryMerged(end, merged, Long.MAX_VALUE);
+        }
+        return end;
+    }
+
+    private Region recordOf(long regionId) {
+        for (Region region : RegionData.regions(data)) {
+            if (region.getId() == regionId) {
+                return region;
+            }
+        }
+        return Region.getDefaultInstance();
     }
 
     /** Deletes the rows of snapshots that no group has accepted in this round. */
-    public void discardUnused() {
+    void discardUnused() {
         offered.keySet().forEach(this::discardExpected);
         offered.clear();
     }

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -26,6 +26,7 @@ import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.SnapshotChecksum;
 import org.flotilladb.region.store.mvcc.MvccCommands;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,7 +98,7 @@ public final class IncomingSnapshots {
     }
 
     /** Decodes the data of a snapshot message. Returns null when it is not valid. */
-    public static SnapshotOffer parse(Message message) {
+    public static @Nullable SnapshotOffer parse(Message message) {
         if (message.snapshot() == null) {
             return null;
         }
@@ -179,7 +180,7 @@ public final class IncomingSnapshots {
         private ByteString from = ByteString.EMPTY;
         private int failures;
         private volatile boolean dropped;
-        private volatile SnapshotChunkRequest asked;
+        private volatile SnapshotChunkRequest asked = SnapshotChunkRequest.getDefaultInstance();
         private volatile long askedNs;
 
         Incoming(Offer offer, Listener listener) {

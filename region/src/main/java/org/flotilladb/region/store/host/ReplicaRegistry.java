@@ -1,15 +1,15 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterInit;
-import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.Tombstone;
@@ -20,7 +20,6 @@ import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
-import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.CommitSettings;
@@ -39,36 +38,13 @@ import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.WaitForGraph;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Region peers of a Store. Opens them, creates them after a split, passes time to them, and deletes them after
  * their removal. Used by the loop alone.
  */
 public final class ReplicaRegistry implements StoreReplicas, PeerHost {
-    private static final int CHECK_FORGOTTEN_EVERY_TICKS = 10;
-
-    /** Sends notices to other Stores that are no Raft messages. A notice may be lost. */
-    public interface Notices {
-        /** To the leader that offered a Raft snapshot: this Store could not receive it. */
-        void snapshotFailed(IncomingSnapshots.Offer offer);
-
-        /** To the leader of a merge's source: as far as this Store knows, the merge cannot be committed any more. */
-        void mergeRefused(RegionPeer source, long prepareIndex);
-
-        /** To the other peers of a Region: asks whether this peer was removed. */
-        void askWhetherRemoved(RegionPeer peer);
-
-        /**
-         * From a Region's leader to a Store: asks whether it has peers of the merged Regions that this record names.
-         */
-        void requestMergedPeers(RegionPeer leader, Region names, long storeId);
-
-        /** The response: this Store has none. */
-        void confirmNoMergedPeers(GroupMessage question);
-
-        /** To all other Stores of the cluster: this Store is running. */
-        void sendHeartbeat();
-    }
 
     /** Receives changes of the Regions that this Store leads. */
     public interface Watcher {
@@ -82,23 +58,19 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     private final StoreResources resources;
     private final PlacementConnection cluster;
     private final PeersByKey byKey;
-    private final Consumer<RaftGroup> touch;
+    private final RoundWork round;
     private final DiskSpaceGuard disk;
     private final RegionPeer.Shared shared;
     private final RandomSource random;
     private final LogMemory logMemory;
-    private final PeerLifecycle lifecycle;
     private final OutgoingSnapshots outgoing;
     private final IncomingSnapshots incoming;
     private final ReplicaHealth health;
-    private final SnapshotReceiver intake;
     private final MergeCoordinator merges;
     private final ActivePeers active;
     private final HibernationManager hibernation;
 
     private final TreeMap<Long, RegionPeer> peers = new TreeMap<>();
-    /** Removed peers whose logs are deleted at the end of the round. */
-    private final List<RegionPeer> leaving = new ArrayList<>();
     /** Regions that a split has created, and whose peers on this Store campaign at the next tick. */
     private final List<Long> splitCampaigns = new ArrayList<>();
     /** Regions with commands that wait for a lease. */
@@ -107,11 +79,9 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     /** Peers whose writes without a log entry have no response yet. */
     private final ArrayDeque<RegionPeer> unanswered = new ArrayDeque<>();
 
-    private Notices notices;
+    @SuppressWarnings("NullAway.Init") // Set by connect.
     private Watcher watcher;
-    private long ticks;
 
-    /** @param touch includes a Raft group in the current round */
     public ReplicaRegistry(
             StoreResources resources,
             RandomSource random,
@@ -120,11 +90,11 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             OutgoingSnapshots outgoing,
             IncomingSnapshots incoming,
             ReplicaHealth health,
-            Consumer<RaftGroup> touch) {
+            RoundWork round) {
         this.resources = resources;
         this.cluster = cluster;
         this.byKey = byKey;
-        this.touch = touch;
+        this.round = round;
         this.outgoing = outgoing;
         this.incoming = incoming;
         this.health = health;
@@ -135,8 +105,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         this.disk = new DiskSpaceGuard(settings, cluster::addressOf, hibernation::isUnresponsive);
         this.random = random;
         this.logMemory = new LogMemory(settings.logs().maxMemoryBytes());
-        this.lifecycle = new PeerLifecycle(resources, this, cluster);
-        this.merges = new MergeCoordinator(this, cluster, resources);
+        this.merges = new MergeCoordinator(this, cluster, round.outbox, round.installer, resources);
         CommitSettings commits = settings.commits();
         VersionPruner pruner = commits.skipsLog() ? new VersionPruner(resources.data(), commits.oldestReadTs()) : null;
         long lastWaitId = random.fork("lock waits").nextLong() >>> 8;
@@ -144,34 +113,15 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                 new WaitForGraph(cluster::lockWaits, resources.counters(), resources.failPoints(), lastWaitId);
         this.shared = new RegionPeer.Shared(
                 cluster, hibernation::isUnresponsive, merges, health, disk, new ReadStates(), lockWaits, pruner);
-        this.intake = new SnapshotReceiver(
-                this,
-                new SnapshotInstaller(resources.logs(), resources.data(), resources.failPoints()),
-                incoming,
-                byKey,
-                cluster,
-                resources);
     }
 
     /** Must be called before any peer is opened. */
-    public void connect(Notices to, Watcher of) {
-        notices = to;
+    public void connect(Watcher of) {
         watcher = of;
-        lifecycle.setNotices(to);
-        merges.setNotices(to);
-        intake.setNotices(to);
-    }
-
-    public PeerLifecycle lifecycle() {
-        return lifecycle;
     }
 
     public MergeCoordinator merges() {
         return merges;
-    }
-
-    public SnapshotReceiver intake() {
-        return intake;
     }
 
     public OutgoingSnapshots outgoing() {
@@ -198,15 +148,20 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
         @Override
         public void sendHeartbeat() {
-            notices.sendHeartbeat();
+            round.outbox.sendHeartbeat();
         }
     }
 
     // ---- lookup ----------------------------------------------------------------------------------------------------
 
     @Override
-    public RegionPeer get(long regionId) {
+    public @Nullable RegionPeer get(long regionId) {
         return peers.get(regionId);
+    }
+
+    /** The peer of a Region that has just reported an event. */
+    RegionPeer existing(long regionId) {
+        return Objects.requireNonNull(peers.get(regionId));
     }
 
     /** All peers, by ascending Region id. */
@@ -230,7 +185,8 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     }
 
     /** The tombstone of a removed peer, or null. */
-    public Tombstone tombstone(long regionId) {
+    @Nullable
+    Tombstone tombstone(long regionId) {
         return RegionData.tombstone(resources.data(), regionId);
     }
 
@@ -281,8 +237,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
      * Opens the peers that the data store holds. Creates the peer of the first Region if it belongs here and is
      * missing.
      */
-    public void open(ClusterInit init) {
-        intake.recover();
+    void open(ClusterInit init) {
         Region first = init.getFirstRegion();
         for (Region region : RegionData.regions(resources.data())) {
             long own = ownPeer(region);
@@ -312,15 +267,14 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     /** Deletes logs that a crash left: the Store had written a tombstone, but had not deleted the log yet. */
     private void deleteRemovedLogs() {
-        LogBatch batch = resources.logs().batch();
+        List<Long> left = new ArrayList<>();
         for (long group : resources.logs().groups()) {
             if (group != PlacementGroup.GROUP_ID && !peers.containsKey(group) && tombstone(group) != null) {
-                batch.delete(group);
+                left.add(group);
             }
         }
-        if (!batch.isEmpty()) {
-            resources.data().sync();
-            resources.logs().write(batch, false);
+        if (!left.isEmpty()) {
+            round.leaving.deleteLogs(left);
         }
     }
 
@@ -337,8 +291,18 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             byKey.add(peer);
             merges.changed(peer);
         }
-        touch.accept(peer.group());
+        round.touch.accept(peer.group());
         return peer;
+    }
+
+    /** Continues with the record of a Raft snapshot. */
+    void installed(RegionPeer peer, Region region) {
+        byKey.remove(peer);
+        peer.installed(region);
+        merges.changed(peer);
+        health.checks().replaced(region.getId());
+        byKey.add(peer);
+        resources.counters().installed();
     }
 
     @Override
@@ -357,7 +321,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     @Override
     public void split(long regionId, List<Region> created, boolean wasLeader) {
-        RegionPeer old = peers.get(regionId);
+        RegionPeer old = existing(regionId);
         if (!created.isEmpty()
                 && old.region().getPeersCount() > 1
                 && !resources.failPoints().hit("split-not-durable")) {
@@ -376,7 +340,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         }
         if (wasLeader) {
             old.group().node().announceCommit();
-            touch.accept(old.group());
+            round.touch.accept(old.group());
         }
         watcher.split(old, added);
     }
@@ -385,7 +349,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     @Override
     public void touch(RegionPeer peer) {
-        touch.accept(peer.group());
+        round.touch.accept(peer.group());
     }
 
     /** Includes the peer in the next ticks: its group takes part in the current round. */
@@ -423,7 +387,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     @Override
     public void wroteWithoutLog(long regionId) {
-        unanswered.add(peers.get(regionId));
+        unanswered.add(existing(regionId));
     }
 
     /** Answers the writes that needed no log entry. The commands that have waited for their keys may add more. */
@@ -472,7 +436,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     @Override
     public void removed(long regionId) {
-        removed(peers.get(regionId));
+        removed(existing(regionId));
     }
 
     /** Ends all use of a peer after its tombstone is visible. Its log is deleted at the end of the round. */
@@ -481,7 +445,8 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         incoming.cancel(peer.region().getId());
         merges.changed(peer);
         health.checks().replaced(peer.region().getId());
-        leaving.add(peer);
+        long id = peer.region().getId();
+        round.leaving.add(id, () -> drop(peer, "Region " + id + " was removed from this Store"));
     }
 
     /** Updates the local readers after a merge has extended a Region at its start or end. */
@@ -489,37 +454,9 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         byKey.moved(before.getStart().toByteArray(), peer);
     }
 
-    /** Whether a removed peer waits for the end of the round. */
-    public boolean hasLeaving() {
-        return !leaving.isEmpty();
-    }
-
-    /**
-     * Closes the removed peers at the end of a round, when their last messages have been sent. Their logs are deleted
-     * after the tombstones are durable: otherwise a crash could leave a peer with data and without its vote.
-     */
-    public void removeLeaving() {
-        health.corrupt().closeQuarantined(this);
-        if (leaving.isEmpty()) {
-            return;
-        }
-        if (!resources.failPoints().hit("removed-log-before-durable")) {
-            resources.data().sync();
-        }
-        LogBatch batch = resources.logs().batch();
-        for (RegionPeer peer : leaving) {
-            peers.remove(peer.region().getId(), peer);
-            active.remove(peer);
-            batch.delete(peer.region().getId());
-            peer.close("Region " + peer.region().getId() + " was removed from this Store");
-        }
-        leaving.clear();
-        resources.logs().write(batch, false);
-    }
-
     // ---- time ------------------------------------------------------------------------------------------------------
 
-    public void tick(long nowNs) {
+    void tick(long nowNs) {
         // One tick after the split the other peers have applied it too, and can vote.
         for (Long regionId : splitCampaigns) {
             RegionPeer peer = peers.get(regionId);
@@ -528,9 +465,6 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             }
         }
         splitCampaigns.clear();
-        if (++ticks % CHECK_FORGOTTEN_EVERY_TICKS == 0) {
-            lifecycle.checkForgotten(nowNs);
-        }
         if (shared.pruner() != null) {
             shared.pruner().prune();
         }

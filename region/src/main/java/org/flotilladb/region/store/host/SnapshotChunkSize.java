@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 /**
  * The size of the chunks that a Store requests from one sender of Raft snapshots. Commits use the same connections and

@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
@@ -27,6 +27,7 @@ import org.flotilladb.region.store.common.SnapshotChecksum;
 import org.flotilladb.region.store.consistency.StoreReplicas;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft snapshots that this Store offers to other peers. Each is a storage snapshot at an applied index. It stays
@@ -85,6 +86,7 @@ public final class OutgoingSnapshots {
      * A snapshot of the current Region at that index or a higher one. Returns null if there is none; it is created at
      * the end of the round.
      */
+    @Nullable
     Snapshot get(RegionPeer peer, long minIndex) {
         synchronized (offered) {
             for (Offered each : offered.values()) {

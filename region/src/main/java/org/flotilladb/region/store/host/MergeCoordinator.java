@@ -1,4 +1,4 @@
-package org.flotilladb.region.store.lifecycle;
+package org.flotilladb.region.store.host;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.replica.AdjacentRegions;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates the merges whose source or target has a peer on this Store.
@@ -53,7 +54,8 @@ public final class MergeCoordinator implements AdjacentRegions {
     private final TreeSet<Long> damagedTargets = new TreeSet<>();
 
     private final MergedRegionTracker tracker;
-    private ReplicaRegistry.Notices notices;
+    private final RaftOutbox notices;
+    private final SnapshotInstaller installer;
 
     /** A prepared source with a peer on this Store. */
     private static final class Prepared {
@@ -67,17 +69,19 @@ public final class MergeCoordinator implements AdjacentRegions {
         }
     }
 
-    MergeCoordinator(ReplicaRegistry regions, PlacementConnection cluster, StoreResources resources) {
+    MergeCoordinator(
+            ReplicaRegistry regions,
+            PlacementConnection cluster,
+            RaftOutbox notices,
+            SnapshotInstaller installer,
+            StoreResources resources) {
+        this.notices = notices;
+        this.installer = installer;
         this.resources = resources;
         this.regions = regions;
         this.cluster = cluster;
         this.tracker = new MergedRegionTracker(
-                regions, cluster, resources.settings().members().maxMerged());
-    }
-
-    void setNotices(ReplicaRegistry.Notices notices) {
-        this.notices = notices;
-        tracker.setNotices(notices);
+                regions, cluster, notices, resources.settings().members().maxMerged());
     }
 
     public MergedRegionTracker tracker() {
@@ -87,12 +91,12 @@ public final class MergeCoordinator implements AdjacentRegions {
     // ---- calls of peers --------------------------------------------------------------------------------------------
 
     @Override
-    public Region record(long regionId) {
+    public @Nullable Region record(long regionId) {
         RegionPeer peer = peer(regionId);
         return peer == null ? null : peer.region();
     }
 
-    private RegionPeer peer(long regionId) {
+    private @Nullable RegionPeer peer(long regionId) {
         RegionPeer peer = regions.get(regionId);
         return peer != null && peer.isInitialized() && !peer.removed() ? peer : null;
     }
@@ -103,7 +107,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     @Override
-    public Region sourceOf(long targetId) {
+    public @Nullable Region sourceOf(long targetId) {
         for (long sourceId : prepared.keySet()) {
             RegionPeer source = peer(sourceId);
             if (source != null && prepared.get(sourceId).state.getTarget().getId() == targetId) {
@@ -115,7 +119,7 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     @Override
     public void changed(long sourceId) {
-        changed(regions.get(sourceId));
+        changed(regions.existing(sourceId));
     }
 
     void changed(RegionPeer source) {
@@ -148,7 +152,7 @@ public final class MergeCoordinator implements AdjacentRegions {
             return true;
         }
         boolean applied = source.group().applied() >= last.getMerging().getPrepareIndex()
-                && !regions.intake().isInstalling(source);
+                && !installer.isInstalling(last.getId());
         if (!applied) {
             missingEntries.put(last.getId(), merge);
             waitingTargets.add(last.getMerging().getTarget().getId());
@@ -188,7 +192,7 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     @Override
     public void merge(CommitMergeRequest merge, KvBatch batch) {
-        RegionPeer source = peer(merge.getSource().getId());
+        RegionPeer source = regions.existing(merge.getSource().getId());
         source.endAfterMerge();
         RegionData.buryMerged(batch, merge.getSource(), source.peerId());
         forget(merge.getSource().getId());
@@ -200,7 +204,7 @@ public final class MergeCoordinator implements AdjacentRegions {
         for (long sourceId : sourceIds) {
             regions.removed(sourceId);
         }
-        regions.moved(regions.get(targetId), before);
+        regions.moved(regions.existing(targetId), before);
     }
 
     private void forget(long sourceId) {
@@ -212,13 +216,14 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     void tick() {
         waitingTargets.removeIf(targetId -> peer(targetId) == null);
-        waitingTargets.forEach(targetId -> regions.touch(peer(targetId)));
+        waitingTargets.forEach(targetId -> regions.touch(regions.existing(targetId)));
         for (long sourceId : List.copyOf(prepared.keySet())) {
             RegionPeer source = peer(sourceId);
-            if (source == null) {
+            Prepared merge = prepared.get(sourceId);
+            if (source == null || merge == null) {
                 forget(sourceId);
             } else {
-                drive(source, prepared.get(sourceId));
+                drive(source, merge);
             }
         }
     }
@@ -255,7 +260,7 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     /** The newest known record of a Region: that of its peer, or that of its tombstone. Null if there is none. */
-    private Region newestRecord(long regionId) {
+    private @Nullable Region newestRecord(long regionId) {
         RegionPeer here = peer(regionId);
         if (here != null) {
             return here.region();
@@ -383,13 +388,13 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     /** The target of a merged Region, if it has a peer on this Store. Otherwise null. */
-    public Region successor(long regionId) {
+    public @Nullable Region successor(long regionId) {
         Region merged = mergedRecord(regionId);
         return merged == null ? null : record(merged.getMerging().getTarget().getId());
     }
 
     /** The last record of a Region that was merged into another one, or null if it was not. */
-    public Region mergedRecord(long regionId) {
+    private @Nullable Region mergedRecord(long regionId) {
         Tombstone tombstone = regions.tombstone(regionId);
         return tombstone != null && tombstone.getMerged() ? tombstone.getRegion() : null;
     }

@@ -1,7 +1,0 @@
-/**
- * Creates and removes the peers of a Store: at its start, by messages, splits, merges and Raft snapshots.
- *
- * <p>Every removal leaves a durable tombstone, so that a late message cannot create a removed peer again. Used by the
- * Store's loop; the rows of snapshots are read and written on background threads.
- */
-package org.flotilladb.region.store.lifecycle;
