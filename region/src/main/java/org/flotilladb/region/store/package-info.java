@@ -5,17 +5,14 @@
  * handles timeouts and periodic work. The main components are:
  *
  * <ul>
- * <li>{@code Loop}: the queue of inputs, and the thread that runs them.
- * <li>{@code Regions}: the peers, and their access to the Store.
- * <li>{@code RegionPeer}: one peer. {@code RegionCommands} executes its commands, and {@code mvcc} decides what they
- *     read and write.
- * <li>{@code Messages}: Raft messages to and from the wire format.
- * <li>{@code Requests}: passes each request to the loop, and returns exactly one response.
- * <li>{@code Cluster}: communication with the Placement Driver.
+ * <li>{@code EventLoop}: the queue of inputs, and the thread that runs them.
+ * <li>{@code RequestDispatcher}: passes each request to the loop, and returns exactly one response.
+ * <li>The package {@code host}: the life cycle of all peers, their messages and their Raft snapshots.
+ * <li>The package {@code replica}: one peer of a Region.
+ * <li>The package {@code txn}: its commands and locks. {@code mvcc} decides what they read and write.
+ * <li>The package {@code cluster}: communication with the Placement Driver.
  * <li>The package {@code read}: reads on the caller's thread, which bypass the loop.
  * <li>The package {@code blocks}: the newest rows in memory.
- * <li>{@code OutgoingSnapshots}, {@code IncomingSnapshots} and {@code Installer}: snapshots for peers that lack too
- *     many log entries.
  * </ul>
  *
  * <p>{@link org.flotilladb.region.group.GroupMembership} defines the members of a Region.

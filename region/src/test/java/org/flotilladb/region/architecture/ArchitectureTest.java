@@ -68,6 +68,15 @@ class ArchitectureTest {
                         .because("the Placement Driver does not depend on Stores"),
                 only(".placement.engine..", ".runtime").because("placement decisions are functions of heartbeats"),
                 only(".store.mvcc..", ".runtime").because("MVCC consists of functions on stored versions"),
+                noClasses()
+                        .that()
+                        .resideInAPackage(ROOT + ".store.replica")
+                        .and()
+                        .haveNameNotMatching(".*[.](RegionPeer|PeersByKey).*")
+                        .should()
+                        .dependOnClassesThat()
+                        .haveSimpleName("RegionPeer")
+                        .because("the parts of a replica do not know their owner"),
                 only(".storage.rocksdb..", ".runtime..")
                         .because("an implementation depends only on its interface and on threads"),
                 only(".storage.memory..", ".runtime").because("an implementation depends only on its interface"),
