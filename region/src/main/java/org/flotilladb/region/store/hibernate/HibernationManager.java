@@ -1,11 +1,11 @@
 package org.flotilladb.region.store.hibernate;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
@@ -20,17 +20,10 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
     private static final int CHECKS_PER_TICK = 100;
     private static final int WAKES_PER_TICK = 500;
 
-    /** The other Stores of the cluster. */
-    public interface Others {
-        Collection<Long> ids();
-
-        /** Sends a message to every Store, so that this one counts as responsive. */
-        void sendHeartbeat();
-    }
-
     private final TreeMap<Long, RegionPeer> peers;
     private final Consumer<RegionPeer> touch;
-    private final Others others;
+    private final Supplier<List<Long>> otherStoreIds;
+    private final Runnable sendHeartbeat;
     private final FailPoints failPoints;
     private final boolean enabled;
     private final int heartbeatEveryTicks;
@@ -48,12 +41,14 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             GroupSettings settings,
             TreeMap<Long, RegionPeer> peers,
             Consumer<RegionPeer> touch,
-            Others others,
+            Supplier<List<Long>> otherStoreIds,
+            Runnable sendHeartbeat,
             FailPoints failPoints) {
         this.failPoints = failPoints;
         this.peers = peers;
         this.touch = touch;
-        this.others = others;
+        this.otherStoreIds = otherStoreIds;
+        this.sendHeartbeat = sendHeartbeat;
         enabled = settings.rest().on();
         heartbeatEveryTicks = Math.max(1, settings.electionTicks() / 2);
         checkEveryNs = settings.rest().checkTicks() * settings.tickNs();
@@ -78,9 +73,9 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             return;
         }
         if (++ticks % heartbeatEveryTicks == 0) {
-            others.sendHeartbeat();
+            sendHeartbeat.run();
         }
-        stores.tick(others.ids());
+        stores.tick(otherStoreIds.get());
         wakeSome(nowNs);
         checkSome(nowNs, checked);
     }

@@ -7,11 +7,9 @@ import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.MergedRegion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
-import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.replica.RegionPeer;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * Decides how long a Region's record names the Regions that were merged into it: until no Store has a peer of them.
@@ -84,7 +82,7 @@ public final class MergedRegionTracker {
         others.removeAll(survey.storesWithout);
         if (others.isEmpty() && areAllRemoved(survey.target)) {
             pending.remove(region.getId());
-            forget(target, upToVersion, nowNs);
+            forget(target, upToVersion);
         } else if (nowNs - survey.requestedNs >= REQUEST_EVERY_NS) {
             survey.requestedNs = nowNs;
             for (long storeId : others) {
@@ -97,9 +95,8 @@ public final class MergedRegionTracker {
      * Proposes to remove the old names. If another Region was merged since, the range version has changed and the entry
      * has no effect.
      */
-    private void forget(RegionPeer target, long upToVersion, long nowNs) {
-        PendingCommand command = new PendingCommand(RegionRequest.getDefaultInstance(), response -> {}, nowNs);
-        target.proposals().propose(command, RegionEntry.newBuilder().setForgetMerged(upToVersion), null);
+    private void forget(RegionPeer target, long upToVersion) {
+        target.proposals().propose(response -> {}, RegionEntry.newBuilder().setForgetMerged(upToVersion), null);
         regions.touch(target);
     }
 

@@ -101,7 +101,12 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         StoreSettings settings = resources.settings();
         this.active = new ActivePeers(resources.counters());
         this.hibernation = new HibernationManager(
-                settings.groups(), peers, this::touch, new HibernationStores(), resources.failPoints());
+                settings.groups(),
+                peers,
+                this::touch,
+                cluster::otherStoreIds,
+                round.outbox::sendHeartbeat,
+                resources.failPoints());
         this.disk = new DiskSpaceGuard(settings, cluster::addressOf, hibernation::isUnresponsive);
         this.random = random;
         this.logMemory = new LogMemory(settings.logs().maxMemoryBytes());
@@ -138,18 +143,6 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
 
     public ReplicaHealth health() {
         return health;
-    }
-
-    private final class HibernationStores implements HibernationManager.Others {
-        @Override
-        public Collection<Long> ids() {
-            return cluster.otherStoreIds();
-        }
-
-        @Override
-        public void sendHeartbeat() {
-            round.outbox.sendHeartbeat();
-        }
     }
 
     // ---- lookup ----------------------------------------------------------------------------------------------------

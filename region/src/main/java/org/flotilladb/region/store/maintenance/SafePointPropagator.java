@@ -11,7 +11,6 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
-import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.SafePointRequest;
 import org.flotilladb.proto.SafePointResponse;
 import org.flotilladb.region.runtime.Clock;
@@ -25,7 +24,6 @@ import org.flotilladb.region.store.mvcc.VersionCollector;
 import org.flotilladb.region.store.mvcc.VersionCollector.Old;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.SafePointProgress;
-import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
  * Applies the safe point of the Placement Driver to the Regions that this Store leads.
@@ -258,9 +256,7 @@ public final class SafePointPropagator {
     }
 
     private void propose(RegionPeer peer, RegionEntry.Builder entry, Done done) {
-        PendingCommand command = new PendingCommand(
-                RegionRequest.getDefaultInstance(), response -> done.is(!response.hasError()), clock.nanoTime());
-        peer.proposals().propose(command, entry, null);
+        peer.proposals().propose(response -> done.is(!response.hasError()), entry, null);
         regions.touch(peer);
     }
 

@@ -1,5 +1,8 @@
 package org.flotilladb.region.store.replica;
 
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.RegionEpoch;
 import org.flotilladb.proto.RegionRequest;
@@ -9,7 +12,6 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.CommandExecutor;
-import org.flotilladb.region.store.txn.LeaseWaitQueue;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CommandAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(CommandAdmission.class);
+    private static final int MAX_LEASE_WAITS = 1000;
 
     private final ReplicaState replica;
     private final ReplicaReads reads;
@@ -30,7 +33,7 @@ final class CommandAdmission {
     private final ConsistencyChecker health;
     private final PeerHost host;
     private final StoreResources store;
-    private final LeaseWaitQueue leaseWaits = new LeaseWaitQueue();
+    private final ArrayDeque<PendingCommand> leaseWaits = new ArrayDeque<>(0);
 
     CommandAdmission(
             ReplicaState replica,
@@ -170,7 +173,8 @@ final class CommandAdmission {
      */
     private void awaitLease(PendingCommand command) {
         replica.wake();
-        if (leaseWaits.add(command)) {
+        if (leaseWaits.size() < MAX_LEASE_WAITS) {
+            leaseWaits.add(command);
             host.awaitsLease(replica.regionId());
         } else {
             command.answer.accept(noLease());
@@ -191,7 +195,7 @@ final class CommandAdmission {
         if (!replica.serving() || !reads.leaseHolds()) {
             return false;
         }
-        leaseWaits.takeAll().forEach(this::handle);
+        takeArrivedUntil(Long.MAX_VALUE).forEach(this::handle);
         return true;
     }
 
@@ -200,12 +204,20 @@ final class CommandAdmission {
         if (awaitsLease()) {
             // The response must arrive before the timeout of the client.
             long timeoutNs = store.settings().groups().promiseNs() / 2;
-            leaseWaits.takeArrivedUntil(nowNs - timeoutNs).forEach(command -> command.answer.accept(noLease()));
+            takeArrivedUntil(nowNs - timeoutNs).forEach(command -> command.answer.accept(noLease()));
         }
     }
 
     /** Rejects all commands that wait for a lease. */
     void rejectAll(RegionResponse answer) {
-        leaseWaits.takeAll().forEach(command -> command.answer.accept(answer));
+        takeArrivedUntil(Long.MAX_VALUE).forEach(command -> command.answer.accept(answer));
+    }
+
+    private List<PendingCommand> takeArrivedUntil(long timeNs) {
+        List<PendingCommand> taken = new ArrayList<>();
+        while (awaitsLease() && leaseWaits.peek().arrivedNs <= timeNs) {
+            taken.add(leaseWaits.poll());
+        }
+        return taken;
     }
 }

@@ -56,10 +56,6 @@ final class ConfigChangeProposer {
         this.host = host;
     }
 
-    private boolean propose(PendingCommand command, RegionEntry.Builder entry) {
-        return proposals.propose(command, entry, null);
-    }
-
     // ---- splits ----------------------------------------------------------------------------------------------------
 
     /** Proposes a split at the keys of the request, as one log entry. */
@@ -94,7 +90,7 @@ final class ConfigChangeProposer {
             return;
         }
         Lease lease = replica.group().lease();
-        if (propose(command, RegionEntry.newBuilder().setSplit(split))) {
+        if (proposals.propose(command.answer, RegionEntry.newBuilder().setSplit(split), null)) {
             // The peers of the new groups start with a vote promise that covers the present lease. Therefore the lease
             // is not renewed until the split is applied.
             replica.changes.splitAtIndex = replica.node().lastIndex();
@@ -166,7 +162,7 @@ final class ConfigChangeProposer {
             return;
         }
         if (proposals.propose(
-                command,
+                command.answer,
                 RegionEntry.newBuilder().setChangePeers(request),
                 GroupMembership.confChange(replica.region(), request))) {
             replica.changes.changeAtIndex = replica.node().lastIndex();

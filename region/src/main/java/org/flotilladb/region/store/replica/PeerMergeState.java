@@ -12,7 +12,6 @@ import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.RefuseMergeResponse;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
-import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MergeTransitions;
@@ -98,7 +97,8 @@ final class PeerMergeState {
                 .setTarget(MergeTransitions.noted(target))
                 .setFromIndex(replica.group().applied())
                 .setMaxTs(txn.maxTs());
-        changes.preparing = proposals.propose(command, RegionEntry.newBuilder().setPrepareMerge(state), null);
+        changes.preparing =
+                proposals.propose(command.answer, RegionEntry.newBuilder().setPrepareMerge(state), null);
         reads.publish();
     }
 
@@ -146,13 +146,9 @@ final class PeerMergeState {
         if (changes.rollbackAtIndex > 0) {
             return;
         }
-        PendingCommand command = new PendingCommand(
-                RegionRequest.getDefaultInstance(),
-                response -> {},
-                store.clock().nanoTime());
         RegionEntry.Builder entry = RegionEntry.newBuilder()
                 .setRollbackMerge(replica.region().getMerging().getPrepareIndex());
-        if (proposals.propose(command, entry, null)) {
+        if (proposals.propose(response -> {}, entry, null)) {
             changes.rollbackAtIndex = replica.node().lastIndex();
         }
     }
@@ -197,7 +193,7 @@ final class PeerMergeState {
             command.answer.accept(RegionErrors.epoch(replica.region()));
         } else if (changing != null) {
             command.answer.accept(RegionErrors.busy(changing));
-        } else if (proposals.propose(command, entry, null)) {
+        } else if (proposals.propose(command.answer, entry, null)) {
             changes.mergeAtIndex = replica.node().lastIndex();
         }
     }

@@ -83,7 +83,7 @@ public final class PendingProposals implements CommandLog {
             RegionResponse response) {
         if (!skipsLog(writes.list())) {
             RegionEntry.Builder entry = RegionEntry.newBuilder().addAllWrites(writes.list());
-            propose(command, entry, null, bringRows, startTs, keys, response);
+            propose(command.answer, entry, null, bringRows, startTs, keys, response);
             return;
         }
         rows.writeWithoutLog(writes);
@@ -112,19 +112,19 @@ public final class PendingProposals implements CommandLog {
      * Proposes a change of the Region itself. The response is created when the entry is applied.
      *
      * @param change the change of the membership that carries the entry, or null
-     * @return false if the group accepts no proposal; the command has its response then
+     * @return false if the group accepts no proposal; the client has its response then
      */
-    public boolean propose(PendingCommand command, RegionEntry.Builder entry, ConfChange change) {
-        return propose(command, entry, change, false, 0, List.of(), RegionResponse.getDefaultInstance());
+    public boolean propose(Consumer<RegionResponse> client, RegionEntry.Builder entry, ConfChange change) {
+        return propose(client, entry, change, false, 0, List.of(), RegionResponse.getDefaultInstance());
     }
 
     @Override
     public void proposeUnlatched(PendingCommand command, RegionEntry.Builder entry, RegionResponse response) {
-        propose(command, entry, null, false, 0, List.of(), response);
+        propose(command.answer, entry, null, false, 0, List.of(), response);
     }
 
     private boolean propose(
-            PendingCommand command,
+            Consumer<RegionResponse> client,
             RegionEntry.Builder builder,
             ConfChange change,
             boolean bringsRows,
@@ -135,14 +135,14 @@ public final class PendingProposals implements CommandLog {
         RegionResponse refusal = submit(entry, change, bringsRows);
         if (refusal != null) {
             txn.unlatch(keys);
-            command.answer.accept(refusal);
+            client.accept(refusal);
             txn.wake(keys);
             return false;
         }
         store.counters().proposed();
-        Consumer<RegionResponse> answer = command.answer;
+        Consumer<RegionResponse> answer = client;
         if (store.failPoints().hit("answered-when-proposed")) {
-            command.answer.accept(response);
+            client.accept(response);
             answer = late -> {};
         }
         RaftGroup group = replica.group();
@@ -182,9 +182,13 @@ public final class PendingProposals implements CommandLog {
                 .setEpoch(replica.region().getEpoch())
                 .setComputeChecksum(true)
                 .build();
-        if (!replica.serving() || disk.writeRejection(replica.region(), entry.getSerializedSize(), true) != null) {
-            return 0;
-        }
+        boolean isAllowed =
+                replica.serving() && disk.writeRejection(replica.region(), entry.getSerializedSize(), true) == null;
+        return isAllowed ? append(entry) : 0;
+    }
+
+    /** Proposes an entry that needs no response. Returns its index, or 0 if the group accepts no proposal now. */
+    long append(RegionEntry entry) {
         try {
             replica.group().propose(entry.toByteArray());
             return replica.group().node().lastIndex();

@@ -8,9 +8,9 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionResponse;
-import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.raft.Snapshot;
 import org.flotilladb.region.group.GroupMembership;
+import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.LogLimit;
 import org.flotilladb.region.group.LogMemory;
 import org.flotilladb.region.group.RaftGroup;
@@ -315,11 +315,8 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
 
     /** Whether an uninitialized peer has waited for its Region longer than a split takes to arrive. */
     public boolean isStuckUninitialized() {
-        return !isInitialized()
-                && store.clock().nanoTime() - createdNs
-                        > 2
-                                * store.settings().groups().electionTicks()
-                                * store.settings().groups().tickNs();
+        GroupSettings groups = store.settings().groups();
+        return !isInitialized() && store.clock().nanoTime() - createdNs > 2 * groups.electionTicks() * groups.tickNs();
     }
 
     // ---- reports to the Placement Driver ---------------------------------------------------------------------------
@@ -355,23 +352,13 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         long maxBehindBytes = load().isMeasured() ? Math.max(load().size().bytes(), keep.bytes()) : Long.MAX_VALUE;
         // If this leader fails, a witness can send the log to the other peers, but no Raft snapshot.
         boolean hasWitness = witness.isInRegion();
-        long index = group().compactIndex(
-                        keep,
-                        new LogLimit(
-                                members.logMaxEntriesBehind(),
-                                Math.max(maxBehindBytes, hasWitness ? WitnessRules.KEPT_LOG_BYTES : 0)),
-                        id -> id == peerId()
-                                || (hasWitness && witness.hasRows(id))
-                                || liveness().unheardNs(id, nowNs) <= members.peerDownNs());
+        long keptBytes = Math.max(maxBehindBytes, hasWitness ? WitnessRules.KEPT_LOG_BYTES : 0);
+        LongPredicate inReach = id -> id == peerId()
+                || (hasWitness && witness.hasRows(id))
+                || liveness().unheardNs(id, nowNs) <= members.peerDownNs();
+        long index = group().compactIndex(keep, new LogLimit(members.logMaxEntriesBehind(), keptBytes), inReach);
         if (index > 0 && serving() && !keepsLog()) {
-            try {
-                group().propose(RegionEntry.newBuilder()
-                        .setCompactIndex(index)
-                        .build()
-                        .toByteArray());
-            } catch (ProposalDroppedException e) {
-                // The next call proposes it again.
-            }
+            proposals.append(RegionEntry.newBuilder().setCompactIndex(index).build());
         }
     }
 
