@@ -96,6 +96,11 @@ final class ElectionState {
      */
     void handleRequest(Message m) {
         boolean pre = m.type() == MessageType.PRE_VOTE;
+        if (pre && winsTie(m)) {
+            // The rival may have ignored the first request because of its vote promise.
+            start();
+            return;
+        }
         boolean canVote =
                 node.vote == m.from() || (node.vote == 0 && node.leader == 0) || (pre && m.term() > node.term);
         boolean grant = canVote
@@ -121,8 +126,23 @@ final class ElectionState {
      * lead, its log ends with the same entry, and its own campaigns do not keep failing. A leader transfer is exempt.
      */
     private boolean hasHigherPriority(Message candidate) {
-        return node.config.priority > candidate.priority()
-                && candidate.logTerm() == node.log.lastTerm()
+        return node.config.priority > candidate.priority() && canWinInsteadOf(candidate);
+    }
+
+    /**
+     * Two peers that grant each other a pre-vote split the vote, and lose an election timeout. Among the many groups of a failed
+     * node, some always would. So the peer with the lower ID does not respond.
+     */
+    private boolean winsTie(Message rival) {
+        return node.role == Role.PRE_CANDIDATE
+                && node.id < rival.from()
+                && rival.term() == node.term + 1
+                && rival.priority() == node.config.priority
+                && canWinInsteadOf(rival);
+    }
+
+    private boolean canWinInsteadOf(Message candidate) {
+        return candidate.logTerm() == node.log.lastTerm()
                 && candidate.index() == node.log.lastIndex()
                 && campaigns <= MAX_CAMPAIGNS_WITH_PRIORITY
                 && node.tracker.canLead()

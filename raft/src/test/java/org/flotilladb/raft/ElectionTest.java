@@ -58,6 +58,16 @@ class ElectionTest {
     }
 
     @Test
+    void simultaneousCampaignsDoNotSplitTheVote() {
+        RaftTestGroup group = RaftTestGroup.of(3);
+        group.isolate(3);
+        group.node(1).campaign(group.clock(1));
+        group.node(2).campaign(group.clock(2));
+        group.settle();
+        assertEquals(1, group.leader());
+    }
+
+    @Test
     void firstElectionByAllNeedsEveryVoterOnlyOnce() {
         RaftTestGroup group = RaftTestGroup.of(3, builder -> builder.firstElectionByAll(true));
         group.isolate(3);
