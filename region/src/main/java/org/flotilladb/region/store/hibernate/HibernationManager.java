@@ -85,6 +85,10 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             RegionPeer peer = peers.get(toWake.pollFirst());
             if (peer != null && !peer.removed()) {
                 peer.group().wake(nowNs);
+                if (stores.isSilent(peer.leaderStore())) {
+                    // The election timeout has passed during the hibernation.
+                    peer.group().node().campaign(nowNs);
+                }
                 touch.accept(peer);
             }
         }
@@ -119,7 +123,8 @@ public final class HibernationManager implements StoreFailureDetector.Listener {
             return;
         }
         for (RegionPeer peer : peers.values()) {
-            if (peer.group().isResting() && peer.leaderStore() == storeId) {
+            // A follower that was woken a moment ago would still wait for a whole election timeout.
+            if (peer.leaderStore() == storeId) {
                 toWake.add(peer.region().getId());
             }
         }
