@@ -32,6 +32,11 @@ class ReportsTest {
     private final RegionHeartbeatSender reports = new RegionHeartbeatSender(
             new RegionHeartbeatSender.Audience() {
                 @Override
+                public boolean findsStoreOverloaded() {
+                    return false;
+                }
+
+                @Override
                 public List<String> addresses() {
                     return addresses;
                 }
@@ -198,6 +203,7 @@ class ReportsTest {
     void idleRegionIsReportedOnceAMinute() {
         ReportedState said = new ReportedState(0, new Size(10_000, 10), 0, false);
         assertTrue(reports.isWorth(null, said, false));
+        assertTrue(reports.isWorth(said, new ReportedState(5 * SECOND_NS, new Size(10_100, 11), 1, false), false));
         assertFalse(reports.isWorth(said, new ReportedState(59 * SECOND_NS, new Size(10_900, 10), 99, false), false));
         assertTrue(reports.isWorth(said, new ReportedState(60 * SECOND_NS, said.size(), 0, false), false));
     }

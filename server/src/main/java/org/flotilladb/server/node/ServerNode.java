@@ -70,6 +70,7 @@ import org.flotilladb.server.node.monitor.FoundingMonitor;
 import org.flotilladb.server.node.monitor.MajorityMonitor;
 import org.flotilladb.server.node.monitor.MissingNodes;
 import org.flotilladb.server.node.monitor.NodeDeparture;
+import org.flotilladb.server.node.monitor.ProcessorMonitor;
 import org.flotilladb.server.node.monitor.RemovalMonitor;
 import org.flotilladb.server.node.monitor.SecurityMonitor;
 import org.slf4j.Logger;
@@ -217,6 +218,7 @@ public final class ServerNode implements AutoCloseable {
                             .withCommits(CommitSettings.syncedBy(
                                     syncs, Runtime.getRuntime().availableProcessors()))
                             .withBackground(background)
+                            .withProcessorPercent(keep(new ProcessorMonitor(background))::percent)
                             .withRowPrograms(SqlRowProgram::load)
                             .withFoundingByAll()
                             .withSplits(options.splits())

@@ -29,6 +29,7 @@ import org.flotilladb.proto.RegisterStoreRequest;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreHeartbeatResponse;
 import org.flotilladb.proto.StoreInfo;
+import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.TimestampRequest;
@@ -37,6 +38,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
+import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.replica.ClusterDirectory;
@@ -45,7 +47,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects a Store with the rest of its cluster. Knows the addresses of all Stores and the members of the Placement
- * Driver, and sends requests to its leader. Used by the loop alone, except for {@link #storeId},
+ * Driver, and sends requests to its leader. Used by the loop alone, except for {@link #storeId}, {@link #countOwnCommit},
  * {@link #clusterVersion}, {@link #standing}, {@link #refusal}, {@link #handOverState} and {@link #unansweredHeartbeats}.
  */
 public final class PlacementConnection implements RegionHeartbeatSender.Audience, ClusterDirectory {
@@ -66,6 +68,10 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private LocalPlacement host;
     private KnownCluster known = KnownCluster.getDefaultInstance();
     private final TimestampLimit timestamps;
+    private final LoadMeter meter;
+    private StoreLoad load = StoreLoad.getDefaultInstance();
+    private boolean overloaded;
+    private boolean leadersSpread;
     private volatile int clusterVersion;
     private volatile long storeId;
     private volatile Standing standing = Standing.MEMBER;
@@ -112,6 +118,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         this.execute = execute;
         this.incarnation = incarnation;
         this.timestamps = new TimestampLimit(clock, this::freshTimestamp);
+        this.meter = new LoadMeter(clock, settings.processorPercent());
     }
 
     /** The limit of the timestamps that the Placement Driver has allocated. */
@@ -393,6 +400,21 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
                 });
     }
 
+    /** Counts a commit of a client in this process. Any thread. */
+    public void countOwnCommit() {
+        meter.countOwnCommit();
+    }
+
+    /** Measures the load for the next heartbeat. */
+    public void measureLoad(StoreCounters counters) {
+        load = meter.measure(counters.onePhaseCommits() + counters.twoPhaseCommits(), loop.queued());
+    }
+
+    @Override
+    public boolean findsStoreOverloaded() {
+        return overloaded;
+    }
+
     /** Sends the heartbeat of this Store once a second. The response has the state of the cluster. */
     public void sendHeartbeat(StoreHeartbeat.Builder activity, List<ByteString> readKeys) {
         if (storeId == 0 || !settings.members().directed()) {
@@ -436,6 +458,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         if (clusterVersion() >= ClusterVersion.HAND_OVER) {
             heartbeat.setPhase(phase);
         }
+        if (clusterVersion() >= ClusterVersion.WRITE_SOURCES) {
+            heartbeat.setLoad(load).setLeadersSpread(leadersSpread);
+        }
         if (settings.capacityBytes() > 0) {
             heartbeat
                     .setCapacityBytes(settings.capacityBytes())
@@ -461,6 +486,8 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             return;
         }
         handOverState = answer.getHandOver();
+        overloaded = answer.getOverloaded();
+        leadersSpread = answer.getLeadersSpread();
         standing = answer.getDrained() ? Standing.DRAINED : Standing.MEMBER;
         changed(answer.getPlacement(), answer.getStoresVersion(), answer.getStoresList());
         host.learn(answer.getPlacement(), answer.getPlacementIndex(), answer.getPlacementTerm());

@@ -13,7 +13,7 @@ import org.flotilladb.region.store.replica.ReportedState;
 
 /**
  * Reports the Regions that this Store leads to every PD member. A change of the leader, of the epoch or of a peer's
- * health is reported immediately, a considerable change of size or load within a second, and everything else once a
+ * health is reported immediately, a considerable change of size or load within a second, writes within five, and everything else once a
  * minute. Each member receives one batch at a time; the next batch follows its response. A member that has lost its
  * state receives all reports again. Thousands of idle Regions therefore cost a small request from time to time. Used by
  * the loop only.
@@ -27,6 +27,9 @@ public final class RegionHeartbeatSender {
      */
     private static final long AGAIN_NS = 1_000_000_000L;
 
+    /** The Placement Driver must know which Regions are written, also if each has only a small part of the writes. */
+    private static final long WRITTEN_INTERVAL_NS = 5_000_000_000L;
+
     private static final long IDLE_INTERVAL_NS = 60_000_000_000L;
     /** A change of size or load by more than one eighth is reported. */
     private static final int PART = 8;
@@ -36,6 +39,9 @@ public final class RegionHeartbeatSender {
     /** The PD members. */
     public interface Audience {
         List<String> addresses();
+
+        /** Whether their leader has last found this Store saturated while another one is idle. */
+        boolean findsStoreOverloaded();
 
         /** Sends a request to one of them. Response or failure arrive in the loop, possibly within this call. */
         void ask(String address, PlacementRequest request, Consumer<PlacementResponse> answer, Runnable failed);
@@ -90,7 +96,10 @@ public final class RegionHeartbeatSender {
             return true;
         }
         long ageNs = now.atNs() - said.atNs();
-        return ageNs >= IDLE_INTERVAL_NS || (ageNs >= AGAIN_NS && (now.unhealthy() || wanting || differs(said, now)));
+        boolean isWritten =
+                now.perSecond() > 0 && now.size().keys() > said.size().keys();
+        return ageNs >= (isWritten ? WRITTEN_INTERVAL_NS : IDLE_INTERVAL_NS)
+                || (ageNs >= AGAIN_NS && (now.unhealthy() || wanting || differs(said, now)));
     }
 
     private boolean differs(ReportedState said, ReportedState now) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.EphemeralLabel;
@@ -30,6 +31,7 @@ public final class StoreSettings {
     private LongSupplier usableBytes = () -> Long.MAX_VALUE;
     private long minUsableBytes;
     private long capacityBytes;
+    private IntSupplier processorPercent = () -> -1;
     private LogSettings logs = LogSettings.DEFAULT;
     private MemberSettings members = MemberSettings.DEFAULT;
     private CheckSettings checks = CheckSettings.DEFAULT;
@@ -63,6 +65,7 @@ public final class StoreSettings {
         copy.usableBytes = usableBytes;
         copy.minUsableBytes = minUsableBytes;
         copy.capacityBytes = capacityBytes;
+        copy.processorPercent = processorPercent;
         copy.logs = logs;
         copy.members = members;
         copy.checks = checks;
@@ -116,6 +119,15 @@ public final class StoreSettings {
     /** The same, with the size of the disk; 0 if there is none or it is unknown. */
     public StoreSettings withCapacityBytes(long other) {
         return with(copy -> copy.capacityBytes = other);
+    }
+
+    public StoreSettings withProcessorPercent(IntSupplier other) {
+        return with(copy -> copy.processorPercent = other);
+    }
+
+    /** The use of the processors that this node may run on, by all processes; negative if it is unknown. Must not block. */
+    public IntSupplier processorPercent() {
+        return processorPercent;
     }
 
     public StoreSettings withCommits(CommitSettings other) {
