@@ -136,7 +136,6 @@ final class PlacementLeader {
             return;
         }
         nextPassNs = nowNs + (engine.isAnyWaitingToEnd(nowNs) ? HURRIED_PASS_NS : PASS_NS);
-        engine.pass(nowNs);
         for (long storeId : engine.killed(nowNs)) {
             if (leaseHolds.getAsBoolean() && changing.add(storeId)) {
                 LOG.warn(
@@ -153,6 +152,7 @@ final class PlacementLeader {
             }
         }
         members.look(engine.members(nowNs));
+        engine.pass(nowNs);
         if (joining.isEmpty()) {
             versions.look();
         }
@@ -241,6 +241,7 @@ final class PlacementLeader {
                 .setPlacementTerm(members.committedTerm())
                 .setHandOver(engine.handOverState(known.getId(), state.members(), nowNs))
                 .setDrained(engine.isDrained(known.getId()) && !keepsPlacement(known.getId()));
+        engine.describeLoad(known.getId(), response);
         if (leaseHolds.getAsBoolean()) {
             response.addAllInstructions(engine.instructions(known.getId(), nowNs));
         }

@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.region.store.common.SplitSettings;
@@ -78,11 +77,9 @@ class AutomaticSplitTest {
             }
         }
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-        TreeMap<String, Integer> leaders = leaders();
-        while (!(leaders.values().stream().mapToInt(Integer::intValue).sum() >= 12 && isSpread(leaders))) {
-            assertTrue(System.nanoTime() < deadline, "Regions by leader: " + leaders);
+        while (number("SELECT COUNT(*) FROM FLOTILLA_REGIONS('T')") < 12) {
+            assertTrue(System.nanoTime() < deadline, "the table has too few Regions");
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
-            leaders = leaders();
         }
         assertEquals(ROWS, number("SELECT COUNT(*) FROM t"));
         assertEquals((long) ROWS * (ROWS - 1) / 2, number("SELECT SUM(CAST(id AS BIGINT)) FROM t"));
@@ -97,24 +94,5 @@ class AutomaticSplitTest {
             rows.next();
             return rows.getLong(1);
         }
-    }
-
-    /** Returns the number of Regions of the table for each leader Store. */
-    private TreeMap<String, Integer> leaders() throws SQLException {
-        TreeMap<String, Integer> leaders = new TreeMap<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery("SELECT * FROM FLOTILLA_REGIONS('T')")) {
-            while (rows.next()) {
-                leaders.merge(rows.getString("LEADER"), 1, Integer::sum);
-            }
-        }
-        return leaders;
-    }
-
-    private static boolean isSpread(TreeMap<String, Integer> leaders) {
-        int most = leaders.values().stream().mapToInt(Integer::intValue).max().orElse(0);
-        int least = leaders.values().stream().mapToInt(Integer::intValue).min().orElse(0);
-        // The balance also includes the Regions of other tables.
-        return leaders.size() == 3 && most - least <= 4;
     }
 }

@@ -140,7 +140,7 @@ public final class RegionsFigure {
         int count = leaders.stream().mapToInt(Integer::intValue).sum();
         aim("Regions of the table", count, "at least " + WANTED_REGIONS, count >= WANTED_REGIONS);
         print("of the table, by leader", leaders, "");
-        spread("leaders on each node", counters(connection, "leaders"));
+        print("leaders on each node", counters(connection, "leaders"), "");
         spread("Regions on each node", counters(connection, "regions"));
         aim("SQLExceptions", failures.get(), "0", failures.get() == 0);
         print(

@@ -54,6 +54,7 @@ class ReplicaReadFigures {
             for (JavaProcess instance : instances) {
                 instance.awaitOutput("ready"::equals, TIMEOUT_MS);
             }
+            ask(0, "sql CALL FLOTILLA_SET_PLACEMENT('balance', 'false')");
             assertEquals(String.valueOf(ROWS), ask(0, "load " + urls.get(0)));
             int leader = addresses.indexOf(ask(0, "sql SELECT LEADER FROM FLOTILLA.REGIONS LIMIT 1"));
             int reader = (leader + 1) % 3;

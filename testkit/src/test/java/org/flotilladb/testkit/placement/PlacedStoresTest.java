@@ -181,10 +181,6 @@ class PlacedStoresTest {
             }
         }
         spread(peers.values().stream().toList());
-        spread(status().stream()
-                .filter(each -> among.contains(each.getStore().getId()))
-                .map(StoreStatus::getLeaders)
-                .toList());
         for (int i = 1; i < REGIONS; i++) {
             assertEquals(
                     new String(key(i), StandardCharsets.UTF_8),
@@ -281,33 +277,5 @@ class PlacedStoresTest {
 
     private static byte[] row(int number) {
         return String.format("k0005/%04d", number).getBytes(StandardCharsets.UTF_8);
-    }
-
-    @Test
-    void busyRegionIsSplitAndItsLeadersAreBalanced() {
-        run(40_000);
-        int before = regions().size();
-        List<CompletableFuture<?>> reads = new ArrayList<>();
-        for (int round = 0; round < 400; round++) {
-            for (int i = 0; i < 150; i++) {
-                // All rows are in one Region, and the client is in another process.
-                reads.add(client.begin(false).get(row(i)));
-            }
-            run(100);
-        }
-        reads.forEach(this::done);
-        assertTrue(regions().size() > before, "it was split\n" + operators());
-        TreeMap<Long, Long> leaders = new TreeMap<>();
-        for (int i = 0; i < STORES; i++) {
-            for (PeerView peer : stores.get(i).peers()) {
-                boolean busy = peer.region() != null
-                        && peer.serves()
-                        && peer.region().getStart().toStringUtf8().startsWith("k0005");
-                if (busy) {
-                    leaders.merge(stores.get(i).storeId(), 1L, Long::sum);
-                }
-            }
-        }
-        assertTrue(leaders.size() > 1, leaders + "\n" + status() + operators());
     }
 }

@@ -141,6 +141,7 @@ public final class AdminOperators {
             return Outcome.refused("there is no Region " + regionId);
         }
         if (region.leaderStoreId() == storeId) {
+            operators.pin(regionId);
             return Outcome.NOTHING;
         }
         Peer peer = region.peerOn(storeId);
@@ -156,6 +157,7 @@ public final class AdminOperators {
                     "the peer of Region " + regionId + " on Store " + Long.toHexString(storeId)
                             + " cannot become the leader: the Store is unresponsive or being drained, or the peer is not caught up");
         }
+        operators.pin(regionId);
         return begin(region, "admin command: transfer the leader", List.of(new OperatorStep.TransferLeader(storeId)));
     }
 
@@ -190,6 +192,7 @@ public final class AdminOperators {
         if (region.joint() || !cluster.hasQuorum(region)) {
             return Outcome.later("Region " + regionId + " is changing its members, or no majority of them responds");
         }
+        operators.pin(regionId);
         List<OperatorStep> steps = moves.replace(region, old, to);
         return steps == null
                 ? Outcome.later("no IDs are available yet")

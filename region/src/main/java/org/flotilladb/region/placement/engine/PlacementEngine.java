@@ -12,13 +12,15 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.StoreHeartbeat;
+import org.flotilladb.proto.StoreHeartbeatResponse;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
 import org.flotilladb.region.placement.engine.check.HandOverCheck;
-import org.flotilladb.region.placement.engine.check.LeaderBalance;
+import org.flotilladb.region.placement.engine.check.HomeChoice;
 import org.flotilladb.region.placement.engine.check.LeaderCheck;
+import org.flotilladb.region.placement.engine.check.LeaderGathering;
 import org.flotilladb.region.placement.engine.check.LearnerCheck;
 import org.flotilladb.region.placement.engine.check.LoadBalance;
 import org.flotilladb.region.placement.engine.check.MembersCheck;
@@ -65,7 +67,8 @@ public final class PlacementEngine {
     private final RegionTable regions;
     private final OperatorController operators;
     private final List<RegionCheck> checks;
-    private final LeaderBalance leaderBalance;
+    private final HomeChoice home;
+    private final LeaderGathering leaders;
     private final RegionBalance regionBalance;
     private final LoadBalance loadBalance;
     private final AdminOperators steering;
@@ -95,11 +98,12 @@ public final class PlacementEngine {
                 new SplitCheck(ids),
                 new SpreadCheck(cluster, operators, moves),
                 new MergeCheck(cluster, operators, gathering, readDemand));
-        leaderBalance = new LeaderBalance(cluster, operators);
-        regionBalance = new RegionBalance(cluster, operators, moves);
+        home = new HomeChoice(cluster, operators);
+        leaders = new LeaderGathering(cluster, operators, moves, home);
+        regionBalance = new RegionBalance(cluster, operators, moves, leaders);
         loadBalance = new LoadBalance(cluster, operators);
         steering = new AdminOperators(cluster, operators, moves, gathering, readDemand, ids);
-        members = new MembersCheck(cluster);
+        members = new MembersCheck(cluster, home);
         lostStores = new LostStoreCheck(cluster);
     }
 
@@ -111,6 +115,7 @@ public final class PlacementEngine {
         operators.restart(term << ID_BITS_PER_TERM);
         cluster.stores().forEach(store -> store.restart(nowNs));
         readDemand.restart();
+        home.restart();
         patrolled = 0;
     }
 
@@ -159,7 +164,7 @@ public final class PlacementEngine {
                     && region.leaderStoreId() == storeId
                     && nowNs - region.heartbeatNs() > REPORTED_LATELY_NS
                     && found.size() < INSTRUCTIONS) {
-                RegionRequest next = operators.next(region);
+                RegionRequest next = advance(region);
                 if (next != null) {
                     found.add(next);
                 }
@@ -185,20 +190,24 @@ public final class PlacementEngine {
         patrolled = some.size() < PATROL ? 0 : some.get(PATROL - 1).id() + 1;
         if (cluster.policy().balance() && regions.complete()) {
             loadBalance.balance();
+            leaders.gather();
             // A move would remove a replica that the standby of its Region has to copy again.
             if (operators.count(PlacementOperator.Kind.STANDBY) == 0) {
                 regionBalance.balance();
             }
-            leaderBalance.balance();
         }
     }
 
-    private RegionRequest decide(RegionView region) {
+    private RegionRequest advance(RegionView region) {
         PlacementOperator running = operators.of(region.id());
         if (running != null && !running.kind().urgent() && inNeed(region)) {
             operators.cancel(running, "the Region needs a repair");
         }
-        RegionRequest next = operators.next(region);
+        return operators.next(region);
+    }
+
+    private RegionRequest decide(RegionView region) {
+        RegionRequest next = advance(region);
         if (operators.free(region.id())) {
             for (RegionCheck check : checks) {
                 RegionCheck.Plan plan = check.check(region);
@@ -220,6 +229,13 @@ public final class PlacementEngine {
 
     private boolean isWaitingToEnd(StoreView store) {
         return store.isEnding() && cluster.isRecent(store);
+    }
+
+    /** Adds to the response for a Store what it must know about the load of the cluster. */
+    public void describeLoad(long storeId, StoreHeartbeatResponse.Builder response) {
+        StoreView store = cluster.store(storeId);
+        response.setOverloaded(store != null && cluster.isOverloaded(store))
+                .setLeadersSpread(cluster.areLeadersSpread());
     }
 
     /** Whether the process of a Store waits for decisions before it ends. */

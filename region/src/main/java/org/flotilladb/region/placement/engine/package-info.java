@@ -10,7 +10,7 @@
  *
  * <p>Some checks examine one Region: {@code LeaderCheck}, {@code ReplicaCheck}, {@code SplitCheck}, {@code SpreadCheck}
  * and {@code MergeCheck}, in this order. Others examine all Stores: {@code LoadBalance}, {@code RegionBalance} and
- * {@code LeaderBalance}. A balancing move must not reverse the order of the two Stores, including the effects of
+ * {@code LeaderGathering}. A balancing move must reduce the difference between the two Stores, including the effects of
  * running operators. So each move reduces the sum of squares, and balancing terminates.
  */
 package org.flotilladb.region.placement.engine;

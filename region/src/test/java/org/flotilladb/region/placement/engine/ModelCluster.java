@@ -19,6 +19,7 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.SplitRequest;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreLabel;
+import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.placement.engine.operator.OperatorController;
@@ -38,9 +39,17 @@ final class ModelCluster {
     static final long GONE_AFTER_MS = 20_000;
     static final long SILENT_AFTER_MS = 3_000;
     static final long RESERVE_BYTES = 1000;
+    /** The load that saturates a Store. */
+    private static final long CAPACITY = 4000;
+
     private static final long REPORT_MS = 1000;
     private static final long STORE_REPORT_MS = 1000;
     private static final long ELECTION_MS = 1500;
+
+    /** The Placement Driver stays on the first Store. */
+    private static final Region PLACEMENT = Region.newBuilder()
+            .addPeers(Peer.newBuilder().setId(1).setStoreId(1))
+            .build();
 
     final class ModelStore {
         final long id;
@@ -169,6 +178,7 @@ final class ModelCluster {
                                 .setAvailableBytes(store.availableBytes)
                                 .setReserveBytes(RESERVE_BYTES)
                                 .setDiskSlow(store.isDiskSlow)
+                                .setLoad(load(store))
                                 .build(),
                         nowNs());
                 for (RegionRequest request : engine.instructions(store.id, nowNs())) {
@@ -184,11 +194,23 @@ final class ModelCluster {
             }
         }
         if (nowMs % 1000 == 0) {
+            engine.members(nowNs()).look(PLACEMENT, 1, peer -> true);
             engine.pass(nowNs());
         }
         maxOperators = Math.max(maxOperators, engine.operators().running().size());
         require(maxOperators <= OperatorController.MAX_RUNNING, maxOperators + " concurrent operators");
         checkRunning();
+    }
+
+    private StoreLoad load(ModelStore store) {
+        long led = regions.values().stream()
+                .filter(region -> region.leaderStore == store.id)
+                .mapToLong(region -> region.load)
+                .sum();
+        return StoreLoad.newBuilder()
+                .setLedCommitsPerSecond((int) led)
+                .setBusyPercent((int) Math.min(100, 100 * led / CAPACITY))
+                .build();
     }
 
     void run(long forMs) {
@@ -506,11 +528,11 @@ final class ModelCluster {
             // If zones differ in size, so do the numbers of peers: each Region has a peer in each zone.
             List<ModelStore> inZone =
                     usable().stream().filter(store -> store.zone.equals(zone)).toList();
-            if (unequal(counts(inZone, false))) {
-                return "Regions in '" + zone + "' " + counts(inZone, false);
+            if (unequal(counts(inZone))) {
+                return "Regions in '" + zone + "' " + counts(inZone);
             }
         }
-        return unequal(counts(usable(), true)) ? "leaders " + counts(usable(), true) : badlySpread();
+        return badlySpread();
     }
 
     private String badlySpread() {
@@ -540,9 +562,9 @@ final class ModelCluster {
         return most - least > Math.max(1, 0.10 * mean);
     }
 
-    private List<Integer> counts(List<ModelStore> of, boolean leaders) {
+    private List<Integer> counts(List<ModelStore> of) {
         List<Integer> counts = new ArrayList<>();
-        of.forEach(store -> counts.add(count(store.id, leaders)));
+        of.forEach(store -> counts.add(count(store.id, false)));
         return counts;
     }
 }

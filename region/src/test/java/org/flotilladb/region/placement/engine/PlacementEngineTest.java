@@ -151,6 +151,7 @@ class PlacementEngineTest {
     @Test
     void leadersMoveAwayFromASlowDiskAndComeBackWhenItIsFast() {
         ModelCluster cluster = fourStoresWithNineRegions();
+        cluster.regions.values().forEach(region -> region.load = 10);
         ModelStore slow = cluster.stores.get(1L);
         assertTrue(cluster.count(slow.id, true) > 0);
         slow.isDiskSlow = true;

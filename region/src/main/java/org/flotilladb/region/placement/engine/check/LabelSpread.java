@@ -1,5 +1,6 @@
 package org.flotilladb.region.placement.engine.check;
 
+import java.util.List;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.placement.engine.view.ClusterView;
 import org.flotilladb.region.placement.engine.view.RegionView;
@@ -33,6 +34,27 @@ final class LabelSpread {
             }
         }
         return shared;
+    }
+
+    /**
+     * The voter of a group whose vote can move to the Store, so that the group survives the same failures; or null. A follower is
+     * preferred. The only voter stays, because users rely on its place.
+     */
+    static Peer replaceable(ClusterView cluster, List<Peer> voters, long leaderStoreId, StoreView store) {
+        Peer found = null;
+        for (Peer voter : voters) {
+            StoreView from = cluster.store(voter.getStoreId());
+            int moreShared = voters.stream()
+                    .map(other -> cluster.store(other.getStoreId()))
+                    .filter(other -> other != from)
+                    .mapToInt(other -> shared(store, other) - shared(from, other))
+                    .sum();
+            boolean isAsSafe = moreShared <= 0 && !from.isWitness() && (from.isEphemeral() || !store.isEphemeral());
+            if (isAsSafe && (found == null || found.getStoreId() == leaderStoreId)) {
+                found = voter;
+            }
+        }
+        return voters.size() > 1 && cluster.acceptsPeers(store) ? found : null;
     }
 
     private static int shared(StoreView a, StoreView b) {

@@ -26,7 +26,7 @@ import org.flotilladb.region.placement.engine.view.StoreView;
  * another member, if a further zone is available.
  *
  * <p>If no change is necessary, the leadership moves away from a slow disk: timestamps and heartbeats wait for the disk
- * of the leader. It stays where it is if all disks are slow, and does not return when the disk is fast again.
+ * of the leader. It stays where it is if all disks are slow. It also moves to the Store that {@link HomeChoice} names.
  */
 public final class MembersCheck {
     private static final int STORES_FOR_THREE = 3;
@@ -51,9 +51,11 @@ public final class MembersCheck {
     private static final int ZONE_PENALTY = 100;
 
     private final ClusterView cluster;
+    private final HomeChoice home;
 
-    public MembersCheck(ClusterView cluster) {
+    public MembersCheck(ClusterView cluster, HomeChoice home) {
         this.cluster = cluster;
+        this.home = home;
     }
 
     /**
@@ -74,6 +76,7 @@ public final class MembersCheck {
      */
     public Plan look(Region members, long leader, LongPredicate isCaughtUp) {
         View view = new View(members, leader, isCaughtUp);
+        StoreView nextHome = home.look(view.joint ? null : view.leaderStore(), view::mayLead);
         if (view.joint) {
             return null;
         }
@@ -82,11 +85,36 @@ public final class MembersCheck {
                     List.of(remove(view.lostLearner())), 0, "the Store of a learner is unresponsive or being drained");
         }
         int missing = wanted(view) - view.good.size();
+        if (nextHome != null && missing == 0 && view.bad.isEmpty()) {
+            return moveHome(view, nextHome);
+        }
         Plan change = missing > 0 ? grow(view, missing) : shrink(view, -missing);
         if (change == null) {
             return leaveSlowDisk(view);
         }
         return view.bad.stream().noneMatch(cluster::handsOver) || keepsConfirmedQuorum(view, change) ? change : null;
+    }
+
+    /** A Store without a vote first takes that of a follower. */
+    private Plan moveHome(View view, StoreView to) {
+        String reason = "the leaders gather on " + to.name();
+        Peer voter = view.successor(store -> store == to);
+        if (voter != null) {
+            return new Plan(List.of(), voter.getId(), reason);
+        }
+        Peer old = view.replaceableBy(to);
+        if (old.getId() == view.leader) {
+            return new Plan(List.of(), view.successor(store -> true).getId(), reason);
+        }
+        if (!view.isOn(to.id())) {
+            Peer learner = Peer.newBuilder().setStoreId(to.id()).build();
+            return new Plan(List.of(change(PeerChangeKind.ADD_LEARNER, learner)), 0, reason);
+        }
+        return view.learners.stream()
+                .filter(learner -> learner.getStoreId() == to.id() && view.live(learner))
+                .map(learner -> new Plan(List.of(change(PeerChangeKind.PROMOTE, learner), remove(old)), 0, reason))
+                .findFirst()
+                .orElse(null);
     }
 
     private boolean keepsConfirmedQuorum(View view, Plan plan) {
@@ -319,6 +347,17 @@ public final class MembersCheck {
                     .map(peer -> cluster.store(peer.getStoreId()))
                     .findFirst()
                     .orElse(null);
+        }
+
+        boolean mayLead(StoreView store) {
+            return successor(other -> other == store) != null || replaceableBy(store) != null;
+        }
+
+        /** The voter whose vote can move to a Store without one, or null. */
+        Peer replaceableBy(StoreView store) {
+            return bad.isEmpty() && good.stream().allMatch(this::live) && cluster.areRecent(good)
+                    ? LabelSpread.replaceable(cluster, good, leaderStore().id(), store)
+                    : null;
         }
 
         /** A voter that can become the leader and whose Store fits, or null. */

@@ -97,7 +97,7 @@ public final class PeerMovePlanner {
 
     /**
      * The voter that should become the leader instead of the peer on {@code except}: one on a Store with a fast disk and the
-     * fewest leaders, or null.
+     * most leaders, or the fewest while leaders are spread. Null if there is none.
      */
     Peer nextLeader(RegionView region, long except) {
         Peer best = null;
@@ -117,9 +117,9 @@ public final class PeerMovePlanner {
     private boolean leadsBetter(long storeId, long otherId) {
         boolean isSlow = cluster.store(storeId).last().getDiskSlow();
         boolean isOtherSlow = cluster.store(otherId).last().getDiskSlow();
-        return isSlow == isOtherSlow
-                ? operators.outlook().leaders(storeId) < operators.outlook().leaders(otherId)
-                : isOtherSlow;
+        int more = operators.outlook().leaders(storeId) - operators.outlook().leaders(otherId);
+        boolean fitsBetter = cluster.areLeadersSpread() ? more < 0 : more > 0;
+        return isSlow == isOtherSlow ? fitsBetter : isOtherSlow;
     }
 
     /** The steps that add a voter, or null if no IDs are available. */

@@ -32,13 +32,16 @@ public final class RegionBalance {
     private final ClusterView cluster;
     private final OperatorController operators;
     private final PeerMovePlanner moves;
+    private final LeaderGathering gathering;
     /** The last Region of each Store that was examined. */
     private final TreeMap<Long, Long> cursors = new TreeMap<>();
 
-    public RegionBalance(ClusterView cluster, OperatorController operators, PeerMovePlanner moves) {
+    public RegionBalance(
+            ClusterView cluster, OperatorController operators, PeerMovePlanner moves, LeaderGathering gathering) {
         this.cluster = cluster;
         this.operators = operators;
         this.moves = moves;
+        this.gathering = gathering;
     }
 
     /** Starts moves, up to the limits of the Stores. */
@@ -91,7 +94,8 @@ public final class RegionBalance {
     /** Whether the source still has at least as many peers as the target after a move. */
     private boolean worth(StoreView source, StoreView target, double threshold) {
         int difference = count(source) - count(target);
-        return cluster.isFull(source) || (difference >= 2 && difference >= threshold);
+        return cluster.isFull(source)
+                || (difference >= (cluster.fails("balance-without-end") ? 1 : 2) && difference >= threshold);
     }
 
     private boolean move(StoreView source, StoreView target) {
@@ -137,6 +141,7 @@ public final class RegionBalance {
     private boolean movable(RegionView region, StoreView source, StoreView target) {
         if (!operators.freeForBalance(region.id())
                 || region.peerOn(target.id()) != null
+                || gathering.keeps(region, source)
                 || !cluster.isSettled(region)
                 || !moves.maySend(region, false)) {
             return false;

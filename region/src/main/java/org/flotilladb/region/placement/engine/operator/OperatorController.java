@@ -29,6 +29,9 @@ public final class OperatorController {
     /** After a transfer because of its load, a Region stays for this time, so that the effect can be measured. */
     private static final long SETTLED_NS = 60_000_000_000L;
 
+    /** A Region stays for this time where an administrator has put it. */
+    private static final long PINNED_NS = 600_000_000_000L;
+
     private static final int MAX_PAUSED = 100_000;
 
     private final ClusterView cluster;
@@ -40,6 +43,7 @@ public final class OperatorController {
 
     private final TreeMap<Long, Long> failedUntilNs = new TreeMap<>();
     private final TreeMap<Long, Long> settledUntilNs = new TreeMap<>();
+    private final TreeMap<Long, Long> pinnedUntilNs = new TreeMap<>();
     private Outlook outlook;
     private long nextId;
 
@@ -55,6 +59,7 @@ public final class OperatorController {
         mergeTargets.clear();
         failedUntilNs.clear();
         settledUntilNs.clear();
+        pinnedUntilNs.clear();
         outlook = null;
         nextId = firstId;
     }
@@ -98,6 +103,20 @@ public final class OperatorController {
         return free(regionId)
                 && !isMergeTarget(regionId)
                 && settledUntilNs.getOrDefault(regionId, Long.MIN_VALUE) <= cluster.nowNs();
+    }
+
+    /** Whether the leader of the Region may be moved for speed. */
+    public boolean freeForTransfer(long regionId) {
+        return freeForBalance(regionId) && !pinnedUntilNs.containsKey(regionId);
+    }
+
+    /** Records that an administrator has placed the Region. */
+    public void pin(long regionId) {
+        pause(pinnedUntilNs, regionId, PINNED_NS);
+    }
+
+    public boolean isAnyPinned() {
+        return !pinnedUntilNs.isEmpty();
     }
 
     /** Whether other Regions are being merged into this one, so that its peers must not be moved. */
@@ -196,6 +215,7 @@ public final class OperatorController {
             }
         }
         failedUntilNs.values().removeIf(until -> until <= cluster.nowNs());
+        pinnedUntilNs.values().removeIf(until -> until <= cluster.nowNs());
         settledUntilNs.values().removeIf(until -> until <= cluster.nowNs());
     }
 

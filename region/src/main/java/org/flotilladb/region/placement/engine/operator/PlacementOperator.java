@@ -40,11 +40,11 @@ public final class PlacementOperator {
         STANDBY("add standby"),
         /** An application reads the Region, and its Store has no replica of it. */
         READ_REPLICA("add read replica"),
-        /** A Store has too many leaders. */
-        BALANCE_LEADERS("balance leaders"),
+        /** The leader is not on the Store that leads the Placement Driver. */
+        GATHER("gather leaders"),
         /** A Store has too many peers. */
         BALANCE_REGIONS("balance Regions"),
-        /** A Store has too many leaders of busy Regions. */
+        /** A Store is saturated, and another one is idle. */
         BALANCE_LOAD("balance load"),
         /** Two adjacent Regions are small and idle. */
         MERGE("merge");

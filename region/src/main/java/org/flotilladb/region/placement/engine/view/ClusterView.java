@@ -22,11 +22,15 @@ public final class ClusterView {
     /** Heartbeats come once a second. */
     private static final long RECENT_NS = 3_000_000_000L;
 
+    /** With fewer reads and writes per second, it is not its leaders that saturate a Store. */
+    private static final long MIN_OVERLOAD = 100;
+
     private final TreeMap<Long, StoreView> stores = new TreeMap<>();
     private final RegionTable regions;
     private final FailPoints failPoints;
     private PlacementPolicy policy = PlacementPolicy.DEFAULT;
     private long nowNs;
+    private boolean leadersSpread;
 
     /** When a Store last announced its end. */
     private long lastEndNs = Long.MIN_VALUE;
@@ -87,6 +91,7 @@ public final class ClusterView {
     /** Receives the heartbeat of a Store. */
     public void receive(StoreView store, StoreHeartbeat heartbeat, long now) {
         boolean wasEnding = store.isEnding();
+        leadersSpread |= !store.hasHeartbeat() && heartbeat.getLeadersSpread();
         store.receive(heartbeat, now);
         if (store.isEnding() && !wasEnding) {
             lastEndNs = now;
@@ -96,6 +101,11 @@ public final class ClusterView {
     /** Whether the Store has missed hardly any heartbeat. True for all Stores shortly after an election. */
     public boolean isRecent(StoreView store) {
         return store.sinceHeartbeatNs(nowNs) < RECENT_NS;
+    }
+
+    /** Whether all these peers seem to run, so that their group can spare one of them. */
+    public boolean areRecent(List<Peer> peers) {
+        return peers.stream().allMatch(peer -> isRecent(store(peer.getStoreId())));
     }
 
     /** Whether the Store is known to have run after the last announcement of an end. It was not killed together with that Store. */
@@ -170,6 +180,24 @@ public final class ClusterView {
     /** Whether leaders are moved to this Store to balance the cluster. */
     public boolean attractsLeaders(StoreView store) {
         return acceptsLeaders(store) && !store.last().getDiskSlow();
+    }
+
+    /** Whether the Store is saturated, and an idle one could take a part of its load. */
+    public boolean isOverloaded(StoreView store) {
+        return store.isSaturated()
+                && policy.balance()
+                && isConnected(store)
+                && regions.reads(store.id()) + regions.writes(store.id()) >= MIN_OVERLOAD
+                && stores().stream().anyMatch(other -> other.isIdle() && attractsLeaders(other));
+    }
+
+    /** Whether the load needs several Stores. The Stores repeat this to the next leader of the Placement Driver. */
+    public boolean areLeadersSpread() {
+        return leadersSpread;
+    }
+
+    public void leadersSpread(boolean now) {
+        leadersSpread = now;
     }
 
     /** Whether the peer responds and is caught up, as far as the engine knows. */

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement.engine.view;
 import org.flotilladb.proto.EphemeralLabel;
 import org.flotilladb.proto.StoreHeartbeat;
 import org.flotilladb.proto.StoreLabel;
+import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
@@ -10,12 +11,20 @@ import org.flotilladb.proto.WitnessLabel;
 
 /** A Store: its record in the registry and its last heartbeat. */
 public final class StoreView {
+    private static final int SATURATED_PERCENT = 90;
+    private static final int IDLE_PERCENT = 60;
+    /** A shorter peak or pause of the load moves no leaders. */
+    private static final long LASTING_NS = 10_000_000_000L;
+
     private StoreRecord store;
     private StoreHeartbeat last = StoreHeartbeat.getDefaultInstance();
     private boolean hasHeartbeat;
     private long heartbeatNs;
     /** When the Store first reported the present state of its disk to this leader. */
     private long diskStateSinceNs;
+
+    private long notSaturatedNs;
+    private long notIdleNs;
 
     public StoreView(StoreRecord store, long nowNs) {
         this.store = store;
@@ -29,6 +38,13 @@ public final class StoreView {
     public void receive(StoreHeartbeat heartbeat, long nowNs) {
         if (!hasHeartbeat || heartbeat.getDiskSlow() != last.getDiskSlow()) {
             diskStateSinceNs = nowNs;
+        }
+        StoreLoad load = heartbeat.getLoad();
+        if (!hasHeartbeat || load.getBusyPercent() < SATURATED_PERCENT) {
+            notSaturatedNs = nowNs;
+        }
+        if (!hasHeartbeat || !load.hasBusyPercent() || load.getBusyPercent() > IDLE_PERCENT) {
+            notIdleNs = nowNs;
         }
         last = heartbeat;
         hasHeartbeat = true;
@@ -90,6 +106,16 @@ public final class StoreView {
     /** Whether all heartbeats of this period reported a slow disk, or all a fast one. */
     public boolean hasDiskState(boolean slow, long periodNs, long nowNs) {
         return hasHeartbeat && last.getDiskSlow() == slow && nowNs - diskStateSinceNs >= periodNs;
+    }
+
+    /** Whether the processors or the loop of the Store have been at their limit for some time. */
+    public boolean isSaturated() {
+        return hasHeartbeat && heartbeatNs - notSaturatedNs >= LASTING_NS;
+    }
+
+    /** Whether the Store has had processors to spare for some time. */
+    public boolean isIdle() {
+        return hasHeartbeat && heartbeatNs - notIdleNs >= LASTING_NS;
     }
 
     /** The value of a label, or an empty string. Without a label {@code host}, the host of the address is used. */
