@@ -28,9 +28,10 @@ public final class TransactionClient {
     private final LockHeartbeater keeper;
     private final OpenTransactions open;
     private final TransactionMemory memory = new TransactionMemory();
-    private final CommitCounters commits = new CommitCounters();
+    private final CommitCounters commits;
 
     public TransactionClient(ClientSettings settings, ClientEnvironment environment) {
+        this.commits = new CommitCounters(environment.local());
         regionClient = new RegionClient(settings, environment);
         resolver = new LockResolver(regionClient);
         keeper = new LockHeartbeater(regionClient);

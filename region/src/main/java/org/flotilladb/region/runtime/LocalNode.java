@@ -41,6 +41,9 @@ public interface LocalNode extends LocalReads {
     /** Counts a query of this process that read at a timestamp. The SQL layer has one counter for each of its few reasons. */
     void countRemoteQuery(String counter);
 
+    /** Counts a transaction that this process has committed. Leaders move to the node that commits most. */
+    default void countOwnCommit() {}
+
     /**
      * Opens the newest rows for one statement. They have an {@link NewestRows#obstacle} at once if the Region of the key
      * cannot be read. A replica without a lease requests one, so that later calls succeed.

@@ -282,6 +282,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
             cluster.register();
         }
         if (ticks % BEAT_EVERY_TICKS == 0) {
+            cluster.measureLoad(counters);
             cluster.sendHeartbeat(activity(), readSample.take());
         } else if (ticks % ANNOUNCE_END_EVERY_TICKS == 0) {
             cluster.announceEnd(activity());
@@ -417,6 +418,11 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     @Override
     public int clusterVersion() {
         return cluster.clusterVersion();
+    }
+
+    @Override
+    public void countOwnCommit() {
+        cluster.countOwnCommit();
     }
 
     @Override

@@ -109,10 +109,8 @@ public record SimulationSettings(
     /** Draws the limits for splits. The work of a run exceeds at least one of them. */
     static SplitSettings smallRegions(RandomSource draws) {
         long far = 1 << 20;
-        return switch (draws.nextInt(4)) {
-            case 0 -> new SplitSettings(far, 200 + draws.nextInt(200), far);
-            case 1 -> new SplitSettings(far, far, 40 + draws.nextInt(60));
-            default -> new SplitSettings(10_000 + draws.nextInt(12_000), far, far);
-        };
+        return draws.nextInt(4) == 0
+                ? new SplitSettings(far, 200 + draws.nextInt(200), far)
+                : new SplitSettings(10_000 + draws.nextInt(12_000), far, far);
     }
 }

@@ -52,7 +52,7 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
         this.settings = settings;
         this.clock = clock;
         this.regions = regions;
-        splits = new SplitChecker(settings.splits(), work, counters, this::changed);
+        splits = new SplitChecker(settings.splits(), work, counters, this::changed, audience::findsStoreOverloaded);
         this.safePoints = safePoints;
         reports = new RegionHeartbeatSender(audience, this, settings.splits().maxBytes() / SMALL_PART, onResponse);
     }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvStore;
@@ -66,14 +67,24 @@ public final class SplitChecker {
     private final SplitSettings limits;
     private final Work work;
     private final StoreCounters counters;
+    private final BooleanSupplier overloaded;
     private final Consumer<RegionPeer> changed;
     private final TreeMap<Long, Proposal> proposals = new TreeMap<>();
     private final ArrayDeque<RegionPeer> waiting = new ArrayDeque<>();
     private boolean busy;
     private volatile boolean closed;
 
-    /** @param changed is notified, in the loop, of a Region with a new proposal */
-    SplitChecker(SplitSettings limits, Work work, StoreCounters counters, Consumer<RegionPeer> changed) {
+    /**
+     * @param changed is notified, in the loop, of a Region with a new proposal
+     * @param overloaded whether another Store would take a half of a busy Region. Otherwise a split only adds commits in two phases
+     */
+    SplitChecker(
+            SplitSettings limits,
+            Work work,
+            StoreCounters counters,
+            Consumer<RegionPeer> changed,
+            BooleanSupplier overloaded) {
+        this.overloaded = overloaded;
         this.limits = limits;
         this.work = work;
         this.counters = counters;
@@ -100,6 +111,7 @@ public final class SplitChecker {
             next();
         } else if (load.requestsPerSecond() > limits.maxRequestsPerSecond()
                 && peer.region().getPeersCount() > 1
+                && overloaded.getAsBoolean()
                 && load.mayDivide(nowNs)) {
             load.divideAgainAfter(nowNs + LOAD_SEARCH_INTERVAL_NS);
             divide(peer);
