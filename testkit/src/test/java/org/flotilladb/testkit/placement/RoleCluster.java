@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionHeartbeat;
@@ -40,6 +42,7 @@ final class RoleCluster {
     final TransactionClient client;
     final List<Node> nodes = new ArrayList<>();
     private final SimTime time;
+    private final UnaryOperator<StoreSettings> settings;
     private final FaultCounts faults = new FaultCounts();
     private final List<String> addresses = new ArrayList<>();
 
@@ -51,6 +54,10 @@ final class RoleCluster {
         private final StoreRole role;
         private SimNode process;
         Store store;
+        /** A client in the process of the node. */
+        TransactionClient application;
+
+        IntSupplier processorPercent = () -> 0;
 
         Node(StoreRole role) {
             this.role = role;
@@ -63,9 +70,10 @@ final class RoleCluster {
         void startAs(StoreRole now) {
             process = new SimNode(time, address, 0, 1, 0);
             store = new Store(
-                    StoreSettings.of(nodes.indexOf(this) + 1, addresses, GroupSettings.DEFAULT, false)
+                    settings.apply(StoreSettings.of(nodes.indexOf(this) + 1, addresses, GroupSettings.DEFAULT, false)
                             .withLogs(new LogSettings(10, 1 << 10, 1 << 20))
-                            .withRole(now),
+                            .withProcessorPercent(() -> processorPercent.getAsInt())
+                            .withRole(now)),
                     process,
                     process,
                     new SeededRandom(random.nextLong()),
@@ -78,6 +86,14 @@ final class RoleCluster {
                     });
             network.register(address, process, store);
             process.run(store::start);
+            application = new TransactionClient(
+                    ClientSettings.of(addresses),
+                    new ClientEnvironment(
+                            process,
+                            process,
+                            new SeededRandom(nodes.indexOf(this)),
+                            network.transport(address, process),
+                            store));
         }
 
         /** Loses a random part of what was not synced. */
@@ -107,6 +123,11 @@ final class RoleCluster {
     }
 
     RoleCluster(long seed, StoreRole... roles) {
+        this(seed, UnaryOperator.identity(), roles);
+    }
+
+    RoleCluster(long seed, UnaryOperator<StoreSettings> settings, StoreRole... roles) {
+        this.settings = settings;
         random = new SeededRandom(seed);
         EventHash hash = new EventHash();
         time = new SimTime(random.fork("time"), hash);
