@@ -55,7 +55,7 @@ final class BenchCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description = "Which workloads (default: ${DEFAULT-VALUE}); the others are five-reads, mostly-reads, range,"
                     + " index-read, count, latest, top, like, distinct, group, join,"
-                    + " hot-row, transfer, import, commit-one-region and commit-two-regions.")
+                    + " hot-row, transfer, tpcc, import, commit-one-region and commit-two-regions.")
     private List<BenchmarkWorkload> workloads;
 
     @Option(
@@ -69,7 +69,8 @@ final class BenchCommand implements Callable<Integer> {
             names = "--branches",
             defaultValue = "16",
             paramLabel = "N",
-            description = "Branches of TPC-B, each with 10 tellers (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Branches of TPC-B, each with 10 tellers, and warehouses of tpcc (default: ${DEFAULT-VALUE}).")
     private int branches;
 
     @Option(

@@ -8,6 +8,7 @@ import java.sql.Statement;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -63,6 +64,9 @@ final class BenchmarkSchema {
         for (String table : new String[] {"items", "halves", "accounts", "tellers", "branches", "history"}) {
             dropIfThere(connection, "bench_" + table);
         }
+        for (String table : OrderSchema.TABLES) {
+            dropIfThere(connection, "bench_" + table);
+        }
         boolean items = workloads.stream().anyMatch(ITEMS::contains);
         boolean bank = workloads.stream().anyMatch(BANK::contains);
         boolean halves = workloads.stream().anyMatch(HALVES::contains);
@@ -103,14 +107,18 @@ final class BenchmarkSchema {
             split(connection, "BENCH_ACCOUNTS", rows, regions);
             fill(connection, "accounts", rows, branches);
         }
+        if (workloads.contains(BenchmarkWorkload.TPCC)) {
+            OrderSchema.of(rows, branches).load(connection, regions);
+        }
     }
 
-    private static void split(Connection connection, String table, int rows, int regions) throws SQLException {
+    static void split(Connection connection, String table, int rows, int regions) throws SQLException {
         if (regions == 1 || !isFlotilla(connection)) {
             return;
         }
         String keys = LongStream.range(1, regions)
                 .mapToObj(part -> Long.toString(part * rows / regions))
+                .distinct()
                 .collect(Collectors.joining(", "));
         try (Statement statement = connection.createStatement()) {
             statement.execute("CALL FLOTILLA_SPLIT('" + table + "', " + keys + ")");
@@ -123,16 +131,23 @@ final class BenchmarkSchema {
 
     /** Throws if the workloads have lost or repeated an update: each table must sum up to the amounts of the history. */
     static void checkSums(Connection connection, List<BenchmarkWorkload> workloads) throws SQLException {
-        if (workloads.stream().noneMatch(BANK::contains)) {
-            return;
-        }
-        long expected = sum(connection, "CAST(amount AS BIGINT)", "history");
-        for (String table : List.of("accounts", "tellers", "branches")) {
-            long found = sum(connection, "balance", table);
-            if (found != expected) {
-                throw new SQLException("the sum of bench_" + table + " is " + found + ", but that of bench_history is "
-                        + expected + ": the database has lost or repeated an update");
+        if (workloads.stream().anyMatch(BANK::contains)) {
+            for (String table : List.of("accounts", "tellers", "branches")) {
+                checkSum(connection, "balance", table, "CAST(amount AS BIGINT)", "history");
             }
+        }
+        if (workloads.contains(BenchmarkWorkload.TPCC)) {
+            OrderSchema.checkSums(connection);
+        }
+    }
+
+    static void checkSum(Connection connection, String column, String table, String otherColumn, String otherTable)
+            throws SQLException {
+        long found = sum(connection, column, table);
+        long expected = sum(connection, otherColumn, otherTable);
+        if (found != expected) {
+            throw new SQLException("the sum of bench_" + table + " is " + found + ", but that of bench_" + otherTable
+                    + " is " + expected + ": the database has lost or repeated an update");
         }
     }
 
@@ -144,14 +159,19 @@ final class BenchmarkSchema {
     }
 
     private static void fill(Connection connection, String table, int rows, int groups) throws SQLException {
+        fill(connection, table, rows, id -> List.of(id, id % groups, 0, text(id)));
+    }
+
+    static void fill(Connection connection, String table, int rows, IntFunction<List<?>> row) throws SQLException {
+        String parameters = "?" + ", ?".repeat(row.apply(0).size() - 1);
         connection.setAutoCommit(false);
         try (PreparedStatement insert =
-                connection.prepareStatement("INSERT INTO bench_" + table + " VALUES (?, ?, ?, ?)")) {
+                connection.prepareStatement("INSERT INTO bench_" + table + " VALUES (" + parameters + ")")) {
             for (int id = 0; id < rows; id++) {
-                insert.setInt(1, id);
-                insert.setInt(2, id % groups);
-                insert.setInt(3, 0);
-                insert.setString(4, text(id));
+                List<?> values = row.apply(id);
+                for (int i = 0; i < values.size(); i++) {
+                    insert.setObject(i + 1, values.get(i));
+                }
                 insert.addBatch();
                 if ((id + 1) % BATCH == 0 || id == rows - 1) {
                     insert.executeBatch();

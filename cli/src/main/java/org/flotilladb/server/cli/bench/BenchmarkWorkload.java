@@ -252,6 +252,15 @@ public enum BenchmarkWorkload {
                 connection.commit();
             };
         }
+    },
+
+    /** One transaction of a mix like TPC-C. */
+    TPCC {
+        @Override
+        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+            connection.setAutoCommit(false);
+            return new OrderEntry(connection, size, random);
+        }
     };
 
     abstract Client client(Connection connection, Size size, SplittableRandom random) throws SQLException;

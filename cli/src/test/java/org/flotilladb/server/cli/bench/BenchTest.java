@@ -14,6 +14,8 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +46,22 @@ class BenchTest {
                     assertEquals(sums.getLong(1), sums.getLong(i));
                 }
             }
+        }
+    }
+
+    @Test
+    void orderEntryDeliversOrdersAndDetectsLostUpdates() throws Exception {
+        try (Connection db = DriverManager.getConnection(URL);
+                Statement statement = db.createStatement()) {
+            BenchmarkSchema.load(db, EnumSet.of(BenchmarkWorkload.TPCC), 100, 2, 1);
+            BenchmarkWorkload.Client client = BenchmarkWorkload.TPCC.client(
+                    db, new BenchmarkWorkload.Size(100, 2, new AtomicLong()), new SplittableRandom(1));
+            for (int i = 0; i < 150; i++) {
+                client.run();
+            }
+            OrderSchema.checkSums(db);
+            assertTrue(statement.executeUpdate("DELETE FROM bench_order_line WHERE delivered = 1") > 0);
+            assertThrows(SQLException.class, () -> OrderSchema.checkSums(db));
         }
     }
 
@@ -96,8 +114,7 @@ class BenchTest {
     void clientErrorEndsRun() throws Exception {
         try (Connection keeper = DriverManager.getConnection(URL)) {
             BenchmarkSchema.load(keeper, EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 1);
-            BenchmarkWorkload.Size tooLarge =
-                    new BenchmarkWorkload.Size(1000, 1, new java.util.concurrent.atomic.AtomicLong(10));
+            BenchmarkWorkload.Size tooLarge = new BenchmarkWorkload.Size(1000, 1, new AtomicLong(10));
             LoadRunner runner = new LoadRunner(
                     () -> DriverManager.getConnection(URL),
                     new ProcessorTime(List.of(), null),
