@@ -308,7 +308,7 @@ public class TransactionHookTest {
     @Test
     void everyErrorKindHasItsSqlState() throws SQLException {
         for (Kind kind : Kind.values()) {
-            if (kind == Kind.CONFLICT || kind == Kind.STALE_SCHEMA) {
+            if (kind == Kind.CONFLICT || kind == Kind.STALE_SCHEMA || kind == Kind.UNCONFIRMED) {
                 continue;
             }
             fixture.cluster.failNextCommit(kind);

@@ -123,6 +123,22 @@ class WriteShortcutsTest {
     }
 
     @Test
+    void firstStatementOfATransactionRunsAgainAndWaitsForItsRow() throws SQLException {
+        other.setAutoCommit(false);
+        rows(other, "SELECT * FROM t WHERE id = 2 FOR UPDATE");
+        try (Connection impatient = database.connect(";LOCK_TIMEOUT=1")) {
+            impatient.setAutoCommit(false);
+            Savepoint first = impatient.setSavepoint();
+            SQLException e = assertThrows(SQLException.class, () -> rows(impatient, "UPDATE t SET n = 9"));
+            assertEquals("HYT00", e.getSQLState());
+            impatient.rollback(first);
+            rows(impatient, "UPDATE t SET n = 1 WHERE id = 1");
+            impatient.commit();
+        }
+        assertEquals(List.of("1"), rows(other, "SELECT SUM(n) FROM t"));
+    }
+
+    @Test
     void statementWithManyRowsHoldsAllTheirLocks() throws SQLException {
         database.assertSame("SET AUTOCOMMIT OFF", "UPDATE t SET n = 1 WHERE id < 60");
         assertEquals(List.of("60"), rows(other, "SELECT id FROM t FOR UPDATE SKIP LOCKED"));

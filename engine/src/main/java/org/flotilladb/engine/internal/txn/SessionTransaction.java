@@ -101,6 +101,9 @@ public abstract class SessionTransaction {
     /** The transaction of H2 to which {@link #keys} belongs. */
     private @Nullable Transaction h2Transaction;
 
+    /** A transaction of H2 that has outlived its transaction on the key space, and still reports its end. */
+    private @Nullable Transaction stillWatched;
+
     private @Nullable CatalogWrite catalog;
     private Reads reads = Reads.EACH_STATEMENT;
     /** Whether the transaction ends with its statement, because of autocommit. */
@@ -273,6 +276,7 @@ public abstract class SessionTransaction {
     /** Ends a transaction whose only statement was undone, so that it can run on a newer mirror. H2 keeps its savepoints. */
     public void startOver(SessionLocal session) {
         if (inTransaction()) {
+            stillWatched = h2Transaction;
             end(session, false);
         }
     }
@@ -396,7 +400,10 @@ public abstract class SessionTransaction {
     private void follow(SessionLocal session) {
         h2Transaction = session.getTransaction();
         phase = Phase.OPEN;
-        watchEnd(session);
+        if (h2Transaction != stillWatched) {
+            watchEnd(session);
+        }
+        stillWatched = null;
     }
 
     // ---- writes -----------------------------------------------------------------------------------------------------
