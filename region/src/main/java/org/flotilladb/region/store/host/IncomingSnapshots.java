@@ -317,7 +317,7 @@ public final class IncomingSnapshots {
             loop.submit(() -> {
                 if (dropped || e.kind() == StorageException.Kind.FULL) {
                     // Closing the Store drops its transfers first, so this failure is expected.
-                    fail(e.getMessage());
+                    fail(String.valueOf(e.getMessage()));
                 } else {
                     throw e;
                 }

@@ -108,9 +108,9 @@ public final class MergeCoordinator implements AdjacentRegions {
 
     @Override
     public @Nullable Region sourceOf(long targetId) {
-        for (long sourceId : prepared.keySet()) {
-            RegionPeer source = peer(sourceId);
-            if (source != null && prepared.get(sourceId).state.getTarget().getId() == targetId) {
+        for (var merge : prepared.entrySet()) {
+            RegionPeer source = peer(merge.getKey());
+            if (source != null && merge.getValue().state.getTarget().getId() == targetId) {
                 return source.region();
             }
         }

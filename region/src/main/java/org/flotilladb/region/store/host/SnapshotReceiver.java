@@ -111,8 +111,9 @@ final class SnapshotReceiver implements IncomingSnapshots.Listener {
     public void arrived(IncomingSnapshots.Arrived snapshot) {
         IncomingSnapshots.Offer offer = snapshot.offer();
         RegionPeer peer = regions.get(offer.regionId());
-        boolean wanted = peer != null && !peer.removed() && peer.peerId() == offer.peerId();
-        if (!wanted
+        if (peer == null
+                || peer.removed()
+                || peer.peerId() != offer.peerId()
                 || isRangeOccupied(offer.snapshot().getRegion())
                 || conflicts(peer, offer.snapshot().getRegion())) {
             incoming.discard(snapshot);
