@@ -157,6 +157,23 @@ class LeaderPlacementTest {
     }
 
     @Test
+    void instancesThatEndShortlyAfterOneAnotherExchangeNoLeaders() {
+        open(3, StoreRole.APPLICATION, 2, settings -> settings.withEphemeral(true));
+        Node first = home();
+        write(8, first.application);
+        Node second = follower();
+        first.store.enter(StorePhase.PHASE_ENDING);
+        cluster.run(900);
+        assertGatheredAt(first);
+        second.store.enter(StorePhase.PHASE_ENDING);
+        for (int ms = 0; ms < 8000; ms += 20) {
+            cluster.run(20);
+            assertEquals(0, leaders(second));
+        }
+        assertEquals(HandOverState.HAND_OVER_DONE, first.store.handOverState());
+    }
+
+    @Test
     void leadersStayWithoutBalance() {
         open(3, StoreRole.APPLICATION, 2);
         cluster.done(cluster.admin()

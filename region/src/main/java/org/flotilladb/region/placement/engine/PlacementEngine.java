@@ -208,7 +208,7 @@ public final class PlacementEngine {
 
     private RegionRequest decide(RegionView region) {
         RegionRequest next = advance(region);
-        if (operators.free(region.id())) {
+        if (operators.free(region.id()) && !cluster.expectsFurtherEnds()) {
             for (RegionCheck check : checks) {
                 RegionCheck.Plan plan = check.check(region);
                 if (plan != null) {

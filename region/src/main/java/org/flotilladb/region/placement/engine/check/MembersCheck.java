@@ -77,7 +77,7 @@ public final class MembersCheck {
     public Plan look(Region members, long leader, LongPredicate isCaughtUp) {
         View view = new View(members, leader, isCaughtUp);
         StoreView nextHome = home.look(view.joint ? null : view.leaderStore(), view::mayLead);
-        if (view.joint) {
+        if (view.joint || cluster.expectsFurtherEnds()) {
             return null;
         }
         if (view.lostLearner() != null) {

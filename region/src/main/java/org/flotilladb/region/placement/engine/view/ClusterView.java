@@ -22,6 +22,8 @@ public final class ClusterView {
     /** Heartbeats come once a second. */
     private static final long RECENT_NS = 3_000_000_000L;
 
+    private static final long FURTHER_ENDS_NS = 1_000_000_000L;
+
     /** With fewer reads and writes per second, it is not its leaders that saturate a Store. */
     private static final long MIN_OVERLOAD = 100;
 
@@ -34,6 +36,8 @@ public final class ClusterView {
 
     /** When a Store last announced its end. */
     private long lastEndNs = Long.MIN_VALUE;
+
+    private long furtherEndsUntilNs = Long.MIN_VALUE;
 
     public ClusterView(RegionTable regions, FailPoints failPoints) {
         this.regions = regions;
@@ -95,7 +99,16 @@ public final class ClusterView {
         store.receive(heartbeat, now);
         if (store.isEnding() && !wasEnding) {
             lastEndNs = now;
+            furtherEndsUntilNs = store.isEphemeral() ? now + FURTHER_ENDS_NS : furtherEndsUntilNs;
         }
+    }
+
+    /**
+     * Whether an ephemeral Store has just announced its end. Instances that are stopped together announce it one after
+     * the other. A leader that moved to one of them would have to move again, while the same writes still wait.
+     */
+    public boolean expectsFurtherEnds() {
+        return nowNs < furtherEndsUntilNs;
     }
 
     /** Whether the Store has missed hardly any heartbeat. True for all Stores shortly after an election. */
