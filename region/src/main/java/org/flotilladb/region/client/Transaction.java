@@ -134,9 +134,9 @@ public final class Transaction {
     public void beginStatement() {
         newest.end();
         locks.cancelWait();
-        dropUnconfirmed();
         remembered = null;
         synchronized (this) {
+            dropUnconfirmed();
             if (readCommitted) {
                 readTs = 0;
                 statementNumber++;
