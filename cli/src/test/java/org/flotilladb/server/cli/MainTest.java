@@ -72,7 +72,7 @@ class MainTest {
                 "server --data d --listen 127.0.0.1:1 --label zone",
                 "server --data d --listen 127.0.0.1:1 --label zone=",
                 "bench",
-                "bench jdbc:h2:mem: --workload tpcc",
+                "bench jdbc:h2:mem: --workload unknown",
                 "bench jdbc:h2:mem: --pids 999999999",
                 "bench jdbc:h2:mem: --clients 0",
                 "demo --customers 0",
