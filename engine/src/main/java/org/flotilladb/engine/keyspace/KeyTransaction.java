@@ -227,9 +227,7 @@ public interface KeyTransaction {
      * Locks keys that this statement has read, without a wait. Throws UNCONFIRMED if another transaction holds one of them, or
      * has changed it since.
      */
-    default void lockUnchanged(List<byte[]> keys) {
-        throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "this key space locks one key at a time");
-    }
+    void lockUnchanged(List<byte[]> keys);
 
     /**
      * Reads the committed values of keys together, and keeps them for the reads of this statement. Returns those of the first

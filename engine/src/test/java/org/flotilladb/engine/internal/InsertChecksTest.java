@@ -248,10 +248,9 @@ public class InsertChecksTest {
     }
 
     @Test
-    void onlyPlainInsertsAreRunTogether() throws SQLException {
-        for (String sql : new String[] {
-            "UPDATE t SET v = ?", "MERGE INTO t VALUES (?, 0)", "INSERT INTO t VALUES (?, 0) ON CONFLICT DO NOTHING"
-        }) {
+    void upsertsAreNotRunTogether() throws SQLException {
+        for (String sql :
+                new String[] {"MERGE INTO t VALUES (?, 0)", "INSERT INTO t VALUES (?, 0) ON CONFLICT DO NOTHING"}) {
             assertFalse(together(here, sql, 10, 12).isPresent(), sql);
         }
         check(there, "SELECT * FROM t", "1,10");

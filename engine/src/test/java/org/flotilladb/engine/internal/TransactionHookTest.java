@@ -18,6 +18,8 @@ import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The behavior of H2 on which Flotilla's transactions rely: the end of transactions, the rollback of statements, and
@@ -243,6 +245,33 @@ public class TransactionHookTest {
         session.commit();
         check(other, "SELECT COUNT(*), MAX(ID) FROM T", "60,59");
         check(other, "SELECT COUNT(*) FROM T WHERE V >= ''", "60");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE T SET V = V WHERE ID = ?",
+                "DELETE FROM T WHERE ID = ?",
+                "INSERT INTO T VALUES (10 + ?, NULL)"
+            })
+    void conflictAtTheEndOfABatchRollsBackItsTransaction(String sql) throws SQLException {
+        run(session, "INSERT INTO T VALUES (1, 'a'), (2, 'b')");
+        session.setAutoCommit(false);
+        run(session, "INSERT INTO T VALUES (3, 'c')");
+        SqlSession.SqlWork<int[]> items = h2 -> {
+            try (PreparedStatement statement = h2.prepareStatement(sql)) {
+                for (int id = 1; id <= 2; id++) {
+                    statement.setInt(1, id);
+                    statement.addBatch();
+                }
+                return statement.executeBatch();
+            }
+        };
+        fixture.cluster.failNextLock(Kind.CONFLICT);
+        SQLException e = assertThrows(SQLException.class, () -> session.executeTogether(sql, 2, items));
+        assertEquals("40001", e.getSQLState());
+        session.commit();
+        check(other, "SELECT ID FROM T ORDER BY ID", "1;2");
     }
 
     @Test

@@ -235,6 +235,12 @@ public final class CountingKeySpace implements KeySpace {
         }
 
         @Override
+        public void lockUnchanged(List<byte[]> keys) {
+            count("lock");
+            timed().lockUnchanged(keys);
+        }
+
+        @Override
         public NewKeys lockNew(List<byte[]> keys, long waitMs) {
             count("lock");
             return timed().lockNew(keys, waitMs);

@@ -97,6 +97,10 @@ public final class MemoryCluster {
         commitListener = listener;
     }
 
+    public void failNextLock(KeySpaceException.Kind kind) {
+        locks.failNext(kind);
+    }
+
     /** Makes the next commit with writes fail without effect. */
     public void failNextCommit(KeySpaceException.Kind kind) {
         plan(false, kind);

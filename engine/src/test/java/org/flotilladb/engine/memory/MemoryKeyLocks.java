@@ -11,9 +11,15 @@ final class MemoryKeyLocks {
     private final Map<MemoryTransaction, MemoryTransaction> waitsFor = new HashMap<>();
     private long longestWaitMs;
     private long timeouts;
+    private KeySpaceException.Kind nextFailure;
 
     /** Acquires a lock. Returns false if the transaction already holds it. */
     synchronized boolean lock(byte[] key, MemoryTransaction transaction, long waitMs) {
+        KeySpaceException.Kind failure = nextFailure;
+        nextFailure = null;
+        if (failure != null) {
+            throw new KeySpaceException(failure, "the test fails this lock");
+        }
         ByteBuffer name = ByteBuffer.wrap(key);
         long deadlineNs = System.nanoTime() + waitMs * 1_000_000L;
         while (true) {
@@ -49,6 +55,14 @@ final class MemoryKeyLocks {
                 waitsFor.remove(transaction);
             }
         }
+    }
+
+    synchronized boolean isFreeFor(byte[] key, MemoryTransaction transaction) {
+        return owners.getOrDefault(ByteBuffer.wrap(key), transaction) == transaction;
+    }
+
+    synchronized void failNext(KeySpaceException.Kind kind) {
+        nextFailure = kind;
     }
 
     synchronized void unlock(Iterable<byte[]> keys, MemoryTransaction transaction) {

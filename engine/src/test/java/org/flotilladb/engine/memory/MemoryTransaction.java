@@ -342,6 +342,21 @@ final class MemoryTransaction implements KeyTransaction {
     }
 
     @Override
+    public void lockUnchanged(List<byte[]> keys) {
+        long at = time();
+        // No other transaction locks or commits a key between the check and the locks.
+        synchronized (keySpace.cluster.locks) {
+            for (byte[] key : keys) {
+                Version newest = keySpace.cluster.data.get(key);
+                if (!keySpace.cluster.locks.isFreeFor(key, this) || (newest != null && newest.time > at)) {
+                    throw new KeySpaceException(Kind.UNCONFIRMED, "a key of the group is locked or has changed");
+                }
+            }
+            keys.forEach(key -> lock(key, 0));
+        }
+    }
+
+    @Override
     public NewKeys lockNew(List<byte[]> keys, long waitMs) {
         long at = time();
         Map<byte[], byte[]> existing = new TreeMap<>(Arrays::compareUnsigned);

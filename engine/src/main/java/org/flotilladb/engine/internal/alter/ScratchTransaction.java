@@ -147,6 +147,9 @@ final class ScratchTransaction implements KeyTransaction {
     }
 
     @Override
+    public void lockUnchanged(List<byte[]> keys) {}
+
+    @Override
     public NewKeys lockNew(List<byte[]> keys, long waitMs) {
         NavigableMap<byte[], byte[]> existing = new TreeMap<>(Arrays::compareUnsigned);
         keys.forEach(key -> existing.compute(key, (same, none) -> space.keys().get(key)));

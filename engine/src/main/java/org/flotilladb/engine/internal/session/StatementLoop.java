@@ -12,11 +12,13 @@ import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 
@@ -349,12 +351,21 @@ final class StatementLoop<T> {
         }
     }
 
-    /** If the heap was exhausted, rolls back the transaction, because H2 may have undone only a part of the statement. */
+    /**
+     * Rolls back the transaction where H2 may have undone too little: if the heap was exhausted, or if a write has found its
+     * conflict outside of H2, like the locks at the end of a batch.
+     */
     private SQLException surfaced(SQLException e, Attempt attempt) {
-        if (!SqlErrorConverter.isOutOfMemory(e)) {
-            return SqlErrorConverter.surfaced(e);
+        boolean isOutOfMemory = SqlErrorConverter.isOutOfMemory(e);
+        SQLException surfaced = isOutOfMemory
+                ? SqlErrorConverter.outOfMemory(!attempt.hasCommitted(), e)
+                : SqlErrorConverter.surfaced(e);
+        boolean writeConflicts = surfaced.getErrorCode() == ErrorCode.DEADLOCK_1
+                && description.kind() != Kind.QUERY
+                && state().inTransaction();
+        if (!isOutOfMemory && !writeConflicts) {
+            return surfaced;
         }
-        SQLException surfaced = SqlErrorConverter.outOfMemory(!attempt.hasCommitted(), e);
         try {
             connection.rollback();
         } catch (SQLException | DbException | KeySpaceException failure) {
