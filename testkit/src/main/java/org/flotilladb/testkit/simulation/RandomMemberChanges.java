@@ -47,6 +47,9 @@ final class RandomMemberChanges {
     }
 
     private void move(PlacementResponse info) {
+        if (!info.hasClusterInfo()) {
+            return;
+        }
         Region members = info.getClusterInfo().getPlacement();
         ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder()
                 .setConfVersion(members.getEpoch().getConfVersion());
