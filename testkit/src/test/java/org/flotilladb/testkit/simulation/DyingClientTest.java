@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.proto.PlacementRequest;
+import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.ConsistencyCheckClient;
 import org.flotilladb.region.client.IsolationLevel;
@@ -18,6 +19,7 @@ import org.flotilladb.region.client.OrphanedLockScanner;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,9 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * expired. The kinds of messages come from the protocol, so the test fails for a new message that no client here sends.
  */
 @Tag("slow")
-class DyingClientTest {
-    private static final long MS = 1_000_000L;
-    private static final long LIMIT_MS = 60_000;
+class DyingClientTest extends ReadScenario {
     private static final int MAX_ATTEMPTS = 20;
     /**
      * After a lock has expired, the other client may have to wait for its next attempt and for some status requests.
@@ -70,8 +70,6 @@ class DyingClientTest {
             "SET_STORE_STATE",
             "MERGE_REGION");
 
-    private final SimWorld world = new SimWorld(
-            SimulationSettings.of(1).withFaults(Set.of()).withMoving(false).withDirected(false));
     private final Set<String> diedBefore = new HashSet<>();
     private TransactionClient other;
     /** Locks of clients that are alive. */
@@ -124,6 +122,23 @@ class DyingClientTest {
                         return putAll(client.begin(IsolationLevel.SNAPSHOT), keys, value);
                     });
                 })));
+        for (boolean oneRegion : List.of(true, false)) {
+            lives.add(new Life("takes its timestamp late", oneRegion, false, (client, keys, value) -> {
+                Transaction t = client.begin(IsolationLevel.READ_COMMITTED);
+                // A client reads early only from a leader that it knows.
+                return client.begin(IsolationLevel.SNAPSHOT)
+                        .get(keys.get(0))
+                        .thenCompose(row -> t.deferTimestamp(true))
+                        .thenCompose(deferred -> t.get(keys.get(0)))
+                        .thenCompose(row -> putAll(t, keys, value));
+            }));
+        }
+        lives.add(new Life("locks its rows as a group", false, false, (client, keys, value) -> {
+            Transaction t = client.begin(IsolationLevel.READ_COMMITTED);
+            return t.getAll(keys)
+                    .thenCompose(rows -> t.lockUnchanged(keys))
+                    .thenCompose(locked -> putAll(t, keys, value));
+        }));
         lives.add(new Life("locks rows and releases one", false, false, (client, keys, value) -> {
             Transaction t = client.begin(IsolationLevel.READ_COMMITTED);
             return t.lock(keys.get(2), 1000)
@@ -208,7 +223,9 @@ class DyingClientTest {
     @ValueSource(booleans = {true, false})
     void otherClientContinuesAfterDeathBetweenAnyTwoMessages(boolean async) {
         asyncCommit = async;
-        world.form();
+        form();
+        // Only the node that leads the Placement Driver takes late timestamps.
+        lead(leaderOf(Region.newBuilder().setId(PlacementGroup.GROUP_ID).build()), KEY);
         other = world.clients().get(1).client();
         for (Life life : lives()) {
             int messages = 0;
