@@ -77,7 +77,9 @@
 
     <!-- Most tests end before the optimizing compiler (level 4) pays off. Simulations and measurements use it. -->
     <test.compilerLevel>1</test.compilerLevel>
-    <test.argLine>-Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
+    <!-- To verify the classes that javac has just written takes a quarter of the start of a JVM. -->
+    <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
+    <test.argLine>${test.verification} -Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
     <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs</test.excludedGroups>
     <test.groups />

@@ -11,6 +11,11 @@
   <name>Flotilla :: bundle</name>
   <description>The one dependency of an application: driver, embedded databases and nodes, with H2, Netty and protobuf relocated.</description>
 
+  <properties>
+    <!-- This module rewrites classes. -->
+    <test.verification />
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId></dependency>
     <!-- The two libraries that stay outside the jar. -->

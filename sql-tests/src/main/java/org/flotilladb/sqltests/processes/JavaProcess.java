@@ -26,9 +26,10 @@ public final class JavaProcess implements AutoCloseable {
     /** The default options of a JVM. */
     public static final List<String> USUAL_OPTIONS = Stream.concat(
                     Stream.of("-Xmx512m", "-XX:+UseSerialGC"),
-                    // The compilers of several new processes would otherwise take most of the time of a short test.
+                    // The compilers and verifiers of several new processes would take most of a short test.
                     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                            .filter(option -> option.startsWith("-XX:TieredStopAtLevel=")))
+                            .filter(option -> option.matches(
+                                    "-XX:(TieredStopAtLevel|.UnlockDiagnostic|.BytecodeVerification).*")))
             .toList();
 
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
