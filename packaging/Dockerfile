@@ -4,8 +4,9 @@
 ARG JAVA_IMAGE=eclipse-temurin:17-jre
 FROM $JAVA_IMAGE
 ADD flotilla-*.tar.gz /opt/
-# A fixed user ID, which Kubernetes and the owners of mounted files can refer to.
+# The first call stores the classes for a quick start. Kubernetes and the owners of mounted files can refer to the fixed user ID.
 RUN ln -s /opt/flotilla-*/bin/flotilla /usr/local/bin/flotilla \
+ && flotilla --version \
  && groupadd --gid 10001 flotilla \
  && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /data flotilla \
  && install -d -m 700 -o 10001 -g 10001 /data
