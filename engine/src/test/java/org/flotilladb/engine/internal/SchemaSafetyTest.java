@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -321,6 +322,19 @@ public class SchemaSafetyTest {
         new SchemaChange(mirror.catalogVersion()).fence(table, 1000);
         run(here, "CREATE INDEX ON T(V)");
         check(there, "SELECT ID FROM T WHERE V = 3", "3");
+        assertEquals(0, fixture.cluster.liveKeysWithPrefix(CatalogKeys.announcement(1)));
+    }
+
+    @Test
+    void writersOfOtherTablesRemoveAnnouncementOnlyAfterItsProcessHasEnded() throws Exception {
+        KeyTransaction definer = mirror(here).catalogVersion().transactions().locker();
+        definer.lock(CatalogKeys.catalogVersion(1));
+        new SchemaChange(mirror(here).catalogVersion()).announce();
+        String[] writes = Collections.nCopies(100, "UPDATE T SET V = V + 1").toArray(String[]::new);
+        run(there, writes);
+        assertEquals(1, fixture.cluster.liveKeysWithPrefix(CatalogKeys.announcement(1)));
+        definer.rollback();
+        run(there, writes);
         assertEquals(0, fixture.cluster.liveKeysWithPrefix(CatalogKeys.announcement(1)));
     }
 

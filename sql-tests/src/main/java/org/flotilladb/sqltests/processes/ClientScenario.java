@@ -37,6 +37,21 @@ public enum ClientScenario {
             rows.write(first);
         }
     },
+    /** A write that finds no row has no other request that could confirm its early read. */
+    FINDS_NO_ROW("CONFIRM") {
+        @Override
+        void live(Connection first, Connection second, ScenarioRows rows) throws SQLException {
+            // The statement reads early only when the leaders have gathered on one node. The kill ends the loop.
+            second.setAutoCommit(true);
+            while (!first.isClosed()) {
+                execute(
+                        second,
+                        "UPDATE lives SET note = 1 WHERE note < 0 AND id = "
+                                + rows.ids().get(0));
+                rows.write(first);
+            }
+        }
+    },
     /**
      * The commit is rejected after the prewrite, because another client has changed a row that the transaction has
      * read.

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -25,6 +26,9 @@ public final class MirrorVersion {
     private volatile long number;
     /** The last epoch at which the mirror was up to date and no DDL statement was announced. 0: none. */
     private volatile long epoch;
+
+    /** The writes that have passed an announcement since that epoch. */
+    private final AtomicLong passes = new AtomicLong();
 
     private volatile boolean retired;
     private final Set<Long> spoiled = ConcurrentHashMap.newKeySet();
@@ -130,7 +134,12 @@ public final class MirrorVersion {
     private void noteUpToDate(List<byte[]> found, long epochBefore) {
         if (found.get(1) == null && epochBefore > epoch) {
             epoch = epochBefore;
+            passes.set(0);
         }
+    }
+
+    long countPass() {
+        return passes.incrementAndGet();
     }
 
     /**

@@ -42,6 +42,8 @@ public final class SchemaChange {
     /** A job's change of the catalog is short. The lock of a job whose process was killed ends within this time. */
     private static final long JOB_TIMEOUT_MS = 15_000;
 
+    private static final int PASSES_BEFORE_CHECK = 64;
+
     private final MirrorVersion mirror;
     private final long token = ThreadLocalRandom.current().nextLong();
     private final TreeSet<Long> tables = new TreeSet<>();
@@ -241,6 +243,23 @@ public final class SchemaChange {
         long timeoutMs = isByJob(announcement) ? Math.max(lockTimeoutMs, JOB_TIMEOUT_MS) : lockTimeoutMs;
         mirror.transactions().awaitUnlocked(CatalogKeys.catalogVersion(mirror.databaseId()), timeoutMs);
         removeAnnouncement(mirror, announcement);
+    }
+
+    /**
+     * Called by a writer of a table that the announcement does not name. Checks at doubling intervals whether its process
+     * has died. It would otherwise stay until the next DDL statement, and cost each statement a read of the version.
+     */
+    public static void passed(MirrorVersion mirror, byte[] announcement) {
+        long passes = mirror.countPass();
+        if (passes < PASSES_BEFORE_CHECK || Long.bitCount(passes) > 1) {
+            return;
+        }
+        try {
+            mirror.transactions().awaitUnlocked(CatalogKeys.catalogVersion(mirror.databaseId()), 0);
+            removeAnnouncement(mirror, announcement);
+        } catch (KeySpaceException e) {
+            // The DDL statement still runs, or a later writer checks again.
+        }
     }
 
     /**

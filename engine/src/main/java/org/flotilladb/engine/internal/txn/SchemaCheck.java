@@ -105,6 +105,9 @@ public final class SchemaCheck {
             SchemaChange.await(catalogVersion, announcement, lockTimeoutMs);
             throw stale(table);
         }
+        if (announcement != null) {
+            SchemaChange.passed(catalogVersion, announcement);
+        }
         transaction.plans(table.prefix());
         written.add(table);
     }
