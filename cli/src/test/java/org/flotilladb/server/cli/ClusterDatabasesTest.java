@@ -1,6 +1,7 @@
 package org.flotilladb.server.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -55,8 +56,32 @@ class ClusterDatabasesTest {
 
         String url = "jdbc:flotilla://" + address + "/shop";
         assertEquals("U\nADA\n", run("shell", url, "-u", "ada", "-p", "secret", "-c", "SELECT CURRENT_USER AS u"));
-        assertEquals(1, CapturedMain.run("status", address).code(), "it has an administrator now");
+        assertEquals(
+                new CapturedMain(
+                        1, "", "flotilla: Wrong user name or password [28000]. Log in with --user and --password.\n"),
+                CapturedMain.run("status", address));
         assertTrue(run("status", address, "-u", "ada", "-p", "secret").contains(address + "\tregions\t"));
+    }
+
+    @Test
+    void emptyPasswordOpensOnlyItsOwnDatabasesAndEndsWithAChangeInMain() {
+        serve("new");
+        String main = "jdbc:flotilla://" + address + "/main";
+        run("shell", main, "-u", "sa", "-c", "CREATE USER ada PASSWORD 'secret' ADMIN");
+        assertTrue(opens("shop;USER=sa"));
+        assertTrue(opens("shop;USER=sa"));
+        assertTrue(opens("bank;USER=ada;PASSWORD=secret"));
+        assertFalse(opens("bank;USER=sa"));
+
+        run("shell", main, "-u", "sa", "-c", "ALTER USER sa SET PASSWORD 'new'");
+        assertFalse(opens("shop;USER=sa"), "the old password");
+        assertTrue(opens("shop;USER=sa;PASSWORD=new"));
+    }
+
+    private boolean opens(String database) {
+        return CapturedMain.run("shell", "jdbc:flotilla://" + address + "/" + database, "-c", "SELECT 1")
+                        .code()
+                == 0;
     }
 
     @Test

@@ -38,6 +38,7 @@ public final class ConnectionOptions {
     private static final long OPERATION_TIMEOUT_MS = 20_000;
 
     private static final String CODE_NOT_ALLOWED = "42501";
+    private static final String LOGIN_REJECTED = "28000";
 
     @Option(
             names = {"-u", "--user"},
@@ -187,7 +188,16 @@ public final class ConnectionOptions {
         if (url.startsWith("jdbc:flotilla:")) {
             properties.setProperty("IFEXISTS", "TRUE");
         }
-        return open(url, properties);
+        try {
+            return open(url, properties);
+        } catch (SQLException e) {
+            // The rejection of a node, for example without TLS, names its remedy.
+            boolean byDatabase = !(e.getCause() instanceof KeySpaceException);
+            if (LOGIN_REJECTED.equals(e.getSQLState()) && byDatabase && login().isEmpty()) {
+                throw new CliException(ErrorFormatter.of(e) + ". Log in with --user and --password.", e);
+            }
+            throw e;
+        }
     }
 
     /** Opens a new connection. Safe for use by many threads. */

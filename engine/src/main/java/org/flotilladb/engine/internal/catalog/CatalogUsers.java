@@ -62,11 +62,13 @@ public record CatalogUsers(long database, long version, Map<String, StoredUser> 
      * @param passwordHash H2's hash of the user name and the password; null to ask for the name only
      */
     public boolean isAdministrator(String name, byte[] passwordHash) {
+        return admitsAdministrator(name, passwordHash) && !byName.get(name).isWithoutPassword();
+    }
+
+    /** Like {@link #isAdministrator}, but the password may be empty. */
+    public boolean admitsAdministrator(String name, byte[] passwordHash) {
         StoredUser user = byName.get(name);
-        return user != null
-                && user.isAdmin()
-                && !user.isWithoutPassword()
-                && (passwordHash == null || user.hasPassword(passwordHash));
+        return user != null && user.isAdmin() && (passwordHash == null || user.hasPassword(passwordHash));
     }
 
     /** Returns the name of an administrator, or null. */

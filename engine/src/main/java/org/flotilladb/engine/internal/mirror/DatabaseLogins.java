@@ -79,7 +79,8 @@ final class DatabaseLogins {
         // A backup may have taken the account to a directory or cluster without administrators.
         boolean isAlone =
                 main != null && main.byName().keySet().stream().noneMatch(each -> main.isAdministrator(each, null));
-        if (!(fits && isAlone) && !(main != null && main.isAdministrator(name, hash))) {
+        boolean isValidCopy = fits && main != null && (isAlone || main.admitsAdministrator(name, hash));
+        if (!isValidCopy && !(main != null && main.isAdministrator(name, hash))) {
             throw rejected();
         }
         if (account == null) {
@@ -166,7 +167,7 @@ final class DatabaseLogins {
             return;
         }
         CatalogUsers main = readMain();
-        if (main == null || !main.isAdministrator(user.name(), hash)) {
+        if (main == null || !main.admitsAdministrator(user.name(), hash)) {
             ownAtEpoch.put(user.name(), epoch);
             return;
         }
