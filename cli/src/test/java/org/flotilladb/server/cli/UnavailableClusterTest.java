@@ -176,6 +176,22 @@ class UnavailableClusterTest {
     }
 
     @Test
+    @Tag("heavy")
+    void statusIgnoresAddressesThatAreNoNodesOfTheCluster() {
+        for (int i = 0; i < 3; i++) {
+            start(i);
+        }
+        String withSpare = String.join(",", addresses) + "," + ReservedPorts.address();
+        assertEquals("", await(run -> run.code() == 0, "status", withSpare).err());
+        nodes.remove(2).close();
+        nodes.remove(1).close();
+        assertContains(
+                await(run -> run.err().contains("no majority"), "status", withSpare)
+                        .err(),
+                "1 of its 3 nodes");
+    }
+
+    @Test
     void statusOfNewClusterNamesMissingNodes() {
         start(0);
         CapturedMain status = await(run -> run.out().contains("\twaits_for\t"), "status", addresses.get(0));

@@ -10,12 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.PlacementRequest;
+import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.netty.ClientHandshake;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.NettyThreads;
@@ -23,6 +28,7 @@ import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
+import org.flotilladb.region.client.routing.PlacementClient;
 import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -90,7 +96,7 @@ public final class ClusterKeySpaces {
                 isProtected(hosts, security)
                         ? RegionKeySpace.Location.PROTECTED_CLUSTER
                         : RegionKeySpace.Location.CLUSTER,
-                () -> status(transport, client.placement().nodes()),
+                () -> status(transport, client.placement()),
                 () -> null,
                 () -> null,
                 () -> {
@@ -166,8 +172,24 @@ public final class ClusterKeySpaces {
         return host == null ? of : of + " on " + host;
     }
 
+    /** A URL may have the addresses of nodes that have left, or that have not started yet. */
+    private static List<NodeCounter> status(MessageTransport transport, PlacementClient placement) {
+        PlacementRequest request = PlacementRequest.newBuilder()
+                .setClusterInfo(ClusterInfoRequest.getDefaultInstance())
+                .build();
+
+        List<String> members = BlockingCalls.await(placement.call(request)).getClusterInfo().getStoresList().stream()
+                .map(StoreInfo::getAddress)
+                .filter(address -> !address.isEmpty())
+                .toList();
+        List<String> hosts = Stream.concat(placement.nodes().stream(), members.stream())
+                .distinct()
+                .toList();
+        return status(transport, hosts, members::contains);
+    }
+
     /** Returns the status of each node. */
-    public static List<NodeCounter> status(MessageTransport transport, List<String> hosts) {
+    public static List<NodeCounter> status(MessageTransport transport, List<String> hosts, Predicate<String> isMember) {
         Envelope request = Envelope.newBuilder()
                 .setStatusRequest(NodeStatusRequest.getDefaultInstance())
                 .build();
@@ -187,10 +209,9 @@ public final class ClusterKeySpaces {
 
                 @Override
                 public void onFailure(MessageTransport.Failure failure) {
-                    answer.complete(new Answer(
-                            host,
-                            List.of(new NodeCounter(
-                                    host, "unreachable", NodeReports.reason(host, failure.message())))));
+                    NodeCounter line =
+                            new NodeCounter(host, "unreachable", NodeReports.reason(host, failure.message()));
+                    answer.complete(new Answer(host, isMember.test(host) ? List.of(line) : List.of()));
                 }
             });
         }

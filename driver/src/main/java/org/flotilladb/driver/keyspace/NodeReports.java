@@ -48,6 +48,9 @@ public final class NodeReports {
     /** The responses by address: first the given nodes, then the nodes that these know. */
     private final Map<String, Report> reports = new LinkedHashMap<>();
 
+    /** The given addresses at which nothing answers, and which no node knows. */
+    private final Map<String, Report> unused = new LinkedHashMap<>();
+
     private NodeReports() {}
 
     /** Asks the given nodes, and then the other nodes that these know. Takes a few seconds at most. */
@@ -59,6 +62,13 @@ public final class NodeReports {
             all.add(transport, hosts);
             Set<String> others = new TreeSet<>();
             all.answers().forEach(status -> others.addAll(status.getOtherNodesList()));
+            for (String host : Set.copyOf(hosts)) {
+                if (!others.isEmpty()
+                        && !others.contains(host)
+                        && !all.reports.get(host).runs()) {
+                    all.unused.put(host, all.reports.remove(host));
+                }
+            }
             others.removeAll(all.reports.keySet());
             all.add(transport, others);
             all.removeDuplicates(hosts);
@@ -187,7 +197,7 @@ public final class NodeReports {
     /** Returns the reason why one of these nodes serves no statements, or null if all of them serve. */
     public String notServing(List<String> hosts) {
         for (String host : hosts) {
-            Report report = reports.get(host);
+            Report report = reports.getOrDefault(host, unused.get(host));
             if (report.status == null) {
                 return "no answer from " + host + " (" + report.failure + ")";
             }

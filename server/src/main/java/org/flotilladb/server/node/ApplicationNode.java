@@ -106,7 +106,7 @@ final class ApplicationNode implements EmbeddedNode {
                 client,
                 node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
                 () -> ClusterKeySpaces.status(
-                        clients.transport(), node.nodes().stream().sorted().toList()),
+                        clients.transport(), node.nodes().stream().sorted().toList(), host -> true),
                 this::closed,
                 () -> null,
                 () -> {});
