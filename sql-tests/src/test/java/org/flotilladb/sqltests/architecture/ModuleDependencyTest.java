@@ -317,6 +317,7 @@ class ModuleDependencyTest {
                                 PROTO,
                                 PROTOBUF,
                                 SLF4J,
+                                "ch.qos.logback..",
                                 "picocli..",
                                 "org.jline..",
                                 "de.siegmar.fastcsv..",
