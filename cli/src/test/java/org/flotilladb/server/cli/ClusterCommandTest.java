@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * them.
  */
 @Timeout(300)
+@Tag("heavy")
 class ClusterCommandTest {
     private static final AtomicInteger NAMES = new AtomicInteger();
 
@@ -83,7 +84,6 @@ class ClusterCommandTest {
     }
 
     @Test
-    @Tag("heavy")
     void operatorsListsLeaderTransferAndPeerMove() throws SQLException {
         String region = value("SELECT REGION_ID FROM FLOTILLA.REGIONS");
         String peers = value("SELECT PEERS FROM FLOTILLA.REGIONS");

@@ -11,12 +11,14 @@ import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The selection of a database if a command receives only the addresses of a cluster. */
 @Timeout(300)
+@Tag("heavy")
 class ClusterDatabasesTest {
     @TempDir
     private Path folder;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three nodes in this process that loses two of them. */
 @Timeout(300)
+@Tag("heavy")
 class RecoverCommandTest {
     @TempDir
     private Path folder;
@@ -107,7 +108,6 @@ class RecoverCommandTest {
     }
 
     @Test
-    @Tag("heavy")
     void severalSurvivorsFormOneCluster() {
         stopAll();
         CapturedMain recovered =

@@ -48,6 +48,7 @@ import org.slf4j.LoggerFactory;
 
 /** Clusters with certificates: accepted and rejected logins, and the databases that each user reaches. */
 @Timeout(300)
+@Tag("heavy")
 class SecureClusterTest {
     private static final String REJECTED = "28000";
     private static final String ALLOW_JAVA =
@@ -89,7 +90,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void usersAreKnownAndForgottenOnAllNodes() throws Exception {
         List<String> three = start3();
         value(three.get(0), "main", "SA", "first", "CREATE USER app PASSWORD 'secret'");
@@ -103,7 +103,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void openConnectionOutlastsChangeOfPasswordAndRestartOfNode() throws Exception {
         List<String> one = start("n1", ReservedPorts.addresses(1), "first");
         String node = one.get(0);
@@ -128,7 +127,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void ticketEndsWithItsUser() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'old'");
@@ -143,7 +141,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void administratorsOfMainOpenAndDropEveryDatabase() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(
@@ -188,7 +185,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void userOfDatabaseChangesLargeTableOnline() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "shop", "SA", "first", "CREATE USER app PASSWORD 'secret' ADMIN");
@@ -203,7 +199,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void withoutMajorityLoginCannotConnectAndStatusNamesMissingNodes() throws Exception {
         List<String> three = start3();
         String all = String.join(",", three);
@@ -367,7 +362,6 @@ class SecureClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Tag("heavy")
     void administratorOpensDatabaseOfApplicationThatWasFirst(boolean nodeOpensMain) throws Exception {
         String node = ReservedPorts.address();
         String own = ";CERTS=" + certificates.resolve("localhost");
@@ -441,7 +435,6 @@ class SecureClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void nodesJoinOnlyWithCertificateOfCluster() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
         value(node, "main", "SA", "first", "CREATE TABLE t (id INT PRIMARY KEY)");

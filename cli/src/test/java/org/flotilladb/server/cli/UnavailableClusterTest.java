@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The output of {@code status} and {@code check} for a cluster that serves no statements. */
 @Timeout(300)
+@Tag("heavy")
 class UnavailableClusterTest {
     @TempDir
     private Path folder;
@@ -56,7 +57,6 @@ class UnavailableClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void statusWithoutMajorityPrintsKnowledgeOfLastNode() {
         for (int i = 0; i < 3; i++) {
             start(i);
@@ -176,7 +176,6 @@ class UnavailableClusterTest {
     }
 
     @Test
-    @Tag("heavy")
     void statusIgnoresAddressesThatAreNoNodesOfTheCluster() {
         for (int i = 0; i < 3; i++) {
             start(i);

@@ -177,7 +177,6 @@ public final class ClusterKeySpaces {
         PlacementRequest request = PlacementRequest.newBuilder()
                 .setClusterInfo(ClusterInfoRequest.getDefaultInstance())
                 .build();
-
         List<String> members = BlockingCalls.await(placement.call(request)).getClusterInfo().getStoresList().stream()
                 .map(StoreInfo::getAddress)
                 .filter(address -> !address.isEmpty())

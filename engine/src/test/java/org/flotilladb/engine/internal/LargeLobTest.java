@@ -34,12 +34,14 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.value.Value;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** LOBs that are too large for their row. Their chunks exist as long as the row that refers to them. */
+@Tag("heavy")
 class LargeLobTest {
     private static final int SIZE_BYTES = LobValues.MAX_MEMORY_BYTES + 700_001;
     private static final String LOBS = "l";

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes inside an application: the start by a URL, the sharing by DataSources, and the stop. */
 @Timeout(300)
+@Tag("heavy")
 class ApplicationNodeTest {
     @TempDir
     private Path folder;
@@ -297,7 +298,6 @@ class ApplicationNodeTest {
     }
 
     @Test
-    @Tag("heavy")
     void nodeWithLostDirectoryReportsCauseToEachConnectionOrIsReplaced() throws Exception {
         List<String> peers = Stream.concat(Stream.of(listen), ReservedPorts.addresses(2).stream())
                 .toList();

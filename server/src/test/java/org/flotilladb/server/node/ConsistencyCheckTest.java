@@ -24,6 +24,7 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * space.
  */
 @Timeout(300)
+@Tag("heavy")
 class ConsistencyCheckTest {
     private static final String SUMMARY = "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE FINDING = 'SUMMARY'";
     private static final String DAMAGE =

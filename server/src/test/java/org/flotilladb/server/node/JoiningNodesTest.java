@@ -59,6 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes in this process that join a running cluster, leave it, or are rejected. */
 @Timeout(300)
+@Tag("heavy")
 class JoiningNodesTest {
     private static final long JOIN_TIMEOUT_MS = 20_000;
 
@@ -75,7 +76,6 @@ class JoiningNodesTest {
     }
 
     @Test
-    @Tag("heavy")
     void joinedNodesReplaceFirstNode() throws Exception {
         String file = "jdbc:flotilla:file:" + folder.resolve("shop");
         try (Connection connection = DriverManager.getConnection(file)) {

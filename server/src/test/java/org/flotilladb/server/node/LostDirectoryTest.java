@@ -17,12 +17,14 @@ import org.flotilladb.server.node.join.NodeStartException;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes of a running cluster that return with an empty directory and {@code --replace-lost}. */
 @Timeout(300)
+@Tag("heavy")
 class LostDirectoryTest {
     /** Regions with another number of complete replicas than three. */
     private static final String INCOMPLETE_REGIONS = "SELECT COUNT(*) FROM FLOTILLA.REGIONS WHERE PEERS LIKE '%(%'"

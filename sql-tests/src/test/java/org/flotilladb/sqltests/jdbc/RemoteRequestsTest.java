@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How many requests common statements need, and that the saved requests change no result. */
 @Timeout(300)
+@Tag("heavy")
 class RemoteRequestsTest {
     private RemoteDatabase database;
 
@@ -91,7 +92,6 @@ class RemoteRequestsTest {
                 "n = (SELECT MAX(n) FROM t) + 1, u = n + 1 WHERE id = 1",
                 "n = n + 1, u = CASE id WHEN 1 THEN n + 1 END WHERE id <= 2"
             })
-    @Tag("heavy")
     void writersOfHotRowLoseNoUpdateAndKeepItsIndex(String change) throws Exception {
         Callable<Void> writer = () -> {
             try (Connection connection = database.connect()) {
