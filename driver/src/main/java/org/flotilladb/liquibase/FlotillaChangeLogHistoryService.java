@@ -21,6 +21,10 @@ public final class FlotillaChangeLogHistoryService extends StandardChangeLogHist
 
     @Override
     public boolean supports(Database database) {
+        return isFlotilla(database);
+    }
+
+    static boolean isFlotilla(Database database) {
         return database.getConnection() != null
                 && String.valueOf(database.getConnection().getURL()).startsWith("jdbc:flotilla:");
     }

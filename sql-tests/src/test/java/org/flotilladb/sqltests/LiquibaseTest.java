@@ -1,6 +1,9 @@
 package org.flotilladb.sqltests;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -13,9 +16,14 @@ import java.sql.ResultSet;
 import java.util.ArrayList;
 import java.util.List;
 import liquibase.Liquibase;
+import liquibase.Scope;
 import liquibase.database.Database;
 import liquibase.database.DatabaseFactory;
 import liquibase.database.jvm.JdbcConnection;
+import liquibase.exception.DatabaseException;
+import liquibase.listener.SqlListener;
+import liquibase.lockservice.LockService;
+import liquibase.lockservice.LockServiceFactory;
 import liquibase.resource.DirectoryResourceAccessor;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
@@ -79,6 +87,39 @@ class LiquibaseTest {
         }
     }
 
+    @Test
+    void instanceThatFoundNoLockRowLeavesTheLockOfAnother() throws Exception {
+        try (Connection first = DriverManager.getConnection("jdbc:flotilla:mem:lock");
+                Connection second = DriverManager.getConnection("jdbc:flotilla:mem:lock")) {
+            LockService early = LockServiceFactory.getInstance().getLockService(databaseOf(first));
+            LockService late = LockServiceFactory.getInstance().getLockService(databaseOf(second));
+            early.init();
+            first.createStatement().execute("DELETE FROM databasechangeloglock");
+            first.commit();
+
+            // The late instance has counted the rows, and is about to write.
+            SqlListener overtaker = new SqlListener() {
+                private boolean hasRun;
+
+                @Override
+                public void writeSqlWillRun(String sql) {
+                    if (!hasRun) {
+                        hasRun = true;
+                        assertTrue(assertDoesNotThrow(early::acquireLock));
+                    }
+                }
+            };
+            Scope.child(overtaker, () -> assertFalse(late.acquireLock()));
+
+            early.releaseLock();
+            assertTrue(late.acquireLock());
+        }
+    }
+
+    private static Database databaseOf(Connection connection) throws DatabaseException {
+        return DatabaseFactory.getInstance().findCorrectDatabaseImplementation(new JdbcConnection(connection));
+    }
+
     /** Migrates each database whose URL it reads from its input. */
     static final class Instance {
         private Instance() {}
@@ -88,8 +129,7 @@ class LiquibaseTest {
             System.out.println("ready");
             for (String url = in.readLine(); url != null; url = in.readLine()) {
                 try (Connection connection = DriverManager.getConnection(url)) {
-                    Database database = DatabaseFactory.getInstance()
-                            .findCorrectDatabaseImplementation(new JdbcConnection(connection));
+                    Database database = databaseOf(connection);
                     new Liquibase("changes.xml", new DirectoryResourceAccessor(Path.of(folder[0])), database)
                             .update("");
                 }
