@@ -1,6 +1,7 @@
 package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -390,6 +391,35 @@ class EmbeddedStoreTest {
             deleting.commit().join();
             assertNull(embedded.client.begin(false).get(bytes("a")).join());
             usable.set(Long.MAX_VALUE);
+        }
+    }
+
+    @Test
+    void deletionOutlastsACompactionThatTakesMostOfTheReserve() {
+        assertDoesNotThrow(() -> deleteWhileSpaceIsShort(3));
+    }
+
+    @Test
+    void deletionFailsIfMostOfTheReserveStaysUsed() {
+        CompletionException failure =
+                assertThrows(CompletionException.class, () -> deleteWhileSpaceIsShort(Long.MAX_VALUE));
+        assertEquals(ClientException.Kind.FULL, ClientException.of(failure).kind());
+    }
+
+    /** The key is so long that each attempt makes the Store measure its disk. */
+    private void deleteWhileSpaceIsShort(long measurements) {
+        AtomicLong left = new AtomicLong();
+        GroupSettings neverTicks = new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
+        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), neverTicks, true)
+                .withDisk(() -> left.getAndDecrement() > 0 ? 1_000 : 32_000, 32_000);
+        String key = "k".repeat(1000);
+        try (EmbeddedStore embedded = EmbeddedStore.open("memory", directory, settings)) {
+            put(embedded, key, 10);
+            left.set(measurements);
+            Transaction deleting = embedded.client.begin(false);
+            deleting.delete(bytes(key));
+            deleting.commit().join();
+            assertNull(embedded.client.begin(false).get(bytes(key)).join());
         }
     }
 

@@ -23,6 +23,9 @@ public final class DiskSpaceGuard {
      */
     private static final int CHECKS_PER_RESERVE = 32;
 
+    /** A compaction writes its new files before it deletes the old ones. So many checks, about 5 s, outlast that. */
+    private static final int CHECKS_OF_A_DIP = 10;
+
     private final StoreSettings settings;
     private final LongFunction<String> addresses;
     private final LongPredicate isUnresponsive;
@@ -30,8 +33,8 @@ public final class DiskSpaceGuard {
     private final TreeSet<Long> fullStores = new TreeSet<>();
 
     private String full;
-    /** Whether half of the reserve is used. */
-    private boolean halfReserveUsed;
+    /** How many of the last checks in a row have found half of the reserve used. */
+    private long checksBelowHalf;
 
     private long writtenSinceCheck;
     private long usableBytes = Long.MAX_VALUE;
@@ -51,18 +54,17 @@ public final class DiskSpaceGuard {
         writtenSinceCheck = 0;
         long usable = settings.usableBytes().getAsLong();
         usableBytes = usable;
+        checksBelowHalf = usable < settings.minUsableBytes() / 2 ? checksBelowHalf + 1 : 0;
         if (usable < settings.minUsableBytes()) {
             if (full == null) {
                 LOG.warn("Rejecting writes: the disk has only {} bytes of free space", usable);
             }
-            halfReserveUsed = usable < settings.minUsableBytes() / 2;
             full = "the disk is full: the Store at "
                     + settings.ownAddress() + " has " + (usable >> 20)
                     + " MB of free space and needs "
                     + (settings.minUsableBytes() >> 20)
                     + " MB; free disk space, then writes work again (reads are not affected)";
         } else if (full != null) {
-            halfReserveUsed = false;
             full = null;
             LOG.info("Accepting writes again: the disk has enough free space");
         }
@@ -79,6 +81,11 @@ public final class DiskSpaceGuard {
     /** Whether the free space is below the reserve. Other Stores receive this with every message. */
     public boolean isFull() {
         return full != null;
+    }
+
+    /** Whether a rejected deletion should be repeated, because a running compaction may hold the missing space. */
+    boolean mayBeDip() {
+        return checksBelowHalf <= CHECKS_OF_A_DIP;
     }
 
     /** Deletions may use half of the reserve. The removal of their rows may then use most of the rest. */
@@ -98,7 +105,7 @@ public final class DiskSpaceGuard {
     /** Why this Store rejects a write of that size, or null. */
     public String writeRejection(long bytes, boolean bringsRows) {
         checkAfter(bytes);
-        return bringsRows || halfReserveUsed ? full : null;
+        return bringsRows || checksBelowHalf > 0 ? full : null;
     }
 
     /**

@@ -158,7 +158,7 @@ public final class PendingProposals implements CommandLog {
         }
         String full = disk.writeRejection(replica.region(), entry.length, bringsRows);
         if (full != null && !makesRoom(command)) {
-            return RegionErrors.diskFull(full);
+            return !bringsRows && disk.mayBeDip() ? RegionErrors.busy(full) : RegionErrors.diskFull(full);
         }
         try {
             if (change == null) {
