@@ -56,6 +56,9 @@ public interface SqlSession extends AutoCloseable {
     /** H2's present connection, for calls that run no statement (metadata, warnings, creation of LOBs). */
     Connection connection() throws SQLException;
 
+    /** Throws if the database or the user of this session was dropped before the last timestamp of this process. */
+    void checkLogin() throws SQLException;
+
     void setAutoCommit(boolean autoCommit) throws SQLException;
 
     boolean getAutoCommit();

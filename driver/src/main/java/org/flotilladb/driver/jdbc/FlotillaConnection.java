@@ -366,6 +366,7 @@ public final class FlotillaConnection implements Connection {
         try {
             return statements.check(timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, () -> {
                 validation.run();
+                session.checkLogin();
                 return session.connection().isValid(timeoutSeconds);
             });
         } catch (SQLException | KeySpaceException | DbException e) {

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Logins and open sessions while users, passwords and databases change in another process. */
 class DatabaseLoginsTest {
@@ -71,6 +73,31 @@ class DatabaseLoginsTest {
         SqlSession next = connect(open("main"), "app", "y");
         run(admin, "CREATE TABLE T(ID INT)");
         check(next, "SELECT COUNT(*) FROM T", "0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "ADMIN"})
+    void sessionEndsWithItsUserInTheSameProcess(String rights) throws SQLException {
+        run(admin, "CREATE TABLE T(ID INT)", "CREATE USER APP PASSWORD 'x' " + rights, "GRANT ALL ON T TO APP");
+        SqlDatabase process = open("main");
+        SqlSession session = connect(process, "app", "x");
+        check(session, "SELECT COUNT(*) FROM T", "0");
+        run(connect(process, "sa", "secret"), "DROP USER APP");
+        for (String sql : List.of("SELECT COUNT(*) FROM T", "INSERT INTO T VALUES 1", "CREATE TABLE U(ID INT)")) {
+            assertEquals("08003", fails(session, sql).getSQLState());
+        }
+    }
+
+    @Test
+    void sessionOutlastsAFailedDropOfItsUser() throws SQLException {
+        run(admin, "CREATE TABLE T(ID INT)", "CREATE USER APP PASSWORD 'x'", "GRANT ALL ON T TO APP");
+        SqlDatabase process = open("main");
+        SqlSession session = connect(process, "app", "x");
+        SqlSession dropping = connect(process, "sa", "secret");
+        check(session, "SELECT COUNT(*) FROM T", "0");
+        fixture.cluster.failNextCommit(KeySpaceException.Kind.FULL);
+        fails(dropping, "DROP USER APP");
+        check(session, "SELECT COUNT(*) FROM T", "0");
     }
 
     @Test
@@ -134,6 +161,8 @@ class DatabaseLoginsTest {
         run(admin, "CALL FLOTILLA_DROP_DATABASE('shop')");
         assertThrows(SQLException.class, writer::commit);
         assertEquals("08003", fails(writer, "SELECT * FROM T").getSQLState());
+        assertEquals(
+                "08003", assertThrows(SQLException.class, writer::checkLogin).getSQLState());
         assertThrows(SQLException.class, () -> connect(shop, "app", "x"));
         check(admin, "SELECT * FROM FLOTILLA.DATABASES", "main");
         fixture.cluster.removeDropped();

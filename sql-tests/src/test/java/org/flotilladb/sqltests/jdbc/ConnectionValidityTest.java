@@ -50,6 +50,22 @@ class ConnectionValidityTest {
     }
 
     @Test
+    void connectionOfDroppedUserIsInvalid() throws SQLException {
+        String url = "jdbc:flotilla:mem:dropped-user";
+        try (Connection admin = DriverManager.getConnection(url, "sa", "secret");
+                Statement statement = admin.createStatement()) {
+            statement.execute("CREATE USER app PASSWORD 'old'");
+            try (Connection connection = DriverManager.getConnection(url, "app", "old")) {
+                statement.execute("ALTER USER app SET PASSWORD 'new'");
+                assertTrue(connection.isValid(0));
+                statement.execute("DROP USER app");
+                assertFalse(connection.isValid(0));
+                assertTrue(admin.isValid(0));
+            }
+        }
+    }
+
+    @Test
     void isValidDoesNotAffectTransaction() throws SQLException {
         String url = "jdbc:flotilla:mem:validity";
         try (Connection connection = DriverManager.getConnection(url);

@@ -110,11 +110,21 @@ final class DatabaseLogins {
         }
     }
 
+    /** Throws if the database or the account was dropped. Needs no request while the catalog is unchanged. */
+    void check(SessionUser user) throws SQLException {
+        if (read(database.keySpace().catalogEpoch(false)).drops(user.account()) > user.drops()) {
+            throw AuthenticatedUsers.dropped(user.account()).getSQLException();
+        }
+    }
+
     /** Costs only a timestamp while the catalog is unchanged. */
     private CatalogUsers read() throws SQLException {
+        return read(database.keySpace().catalogEpoch(true));
+    }
+
+    private CatalogUsers read(long epoch) throws SQLException {
         CatalogUsers known = own;
         CatalogMirror mirror = database.knownMirror();
-        long epoch = database.keySpace().catalogEpoch(true);
         CatalogUsers users = database.transactions().read(reader -> {
             boolean isCurrent = mirror != null
                     && !known.byName().isEmpty()

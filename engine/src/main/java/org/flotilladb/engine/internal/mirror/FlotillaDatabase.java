@@ -255,6 +255,11 @@ public final class FlotillaDatabase implements SqlDatabase {
         return sessionFactory.open(this, user, new TreeMap<>(sessionSettings));
     }
 
+    /** See {@link SqlSession#checkLogin}. */
+    public void checkLogin(SessionUser user) throws SQLException {
+        logins.check(user);
+    }
+
     /** Called before a session moves to another mirror. */
     public void checkNotDropped(SessionUser user) throws SQLException {
         logins.checkNotDropped(user);

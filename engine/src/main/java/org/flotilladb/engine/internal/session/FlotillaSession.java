@@ -151,6 +151,7 @@ public final class FlotillaSession implements SqlSession {
 
     private StatementDescription describe(String sql, StatementLoop<?> loop) throws SQLException {
         checkOpen();
+        connection.checkUser();
         checkFeatures(sql);
         database.statistics().used();
         return loop.describe();
@@ -238,6 +239,11 @@ public final class FlotillaSession implements SqlSession {
     public Connection connection() throws SQLException {
         checkOpen();
         return h2Connection();
+    }
+
+    @Override
+    public void checkLogin() throws SQLException {
+        connection.checkLogin();
     }
 
     // ---- transactions -----------------------------------------------------------------------------------------------

@@ -219,6 +219,21 @@ final class MirrorConnection {
         }
     }
 
+    /** DROP USER on this mirror leaves the sessions of the user there, with an object that H2 can no longer use. */
+    void checkUser() throws SQLException {
+        if (!session.getUser().isValid()) {
+            database.checkNotDropped(user);
+            if (!isTransactionOpen() && canMove()) {
+                // The statement has failed, which has retired the mirror.
+                moveTo(database.mirror(user, null));
+            }
+        }
+    }
+
+    void checkLogin() throws SQLException {
+        database.checkLogin(user);
+    }
+
     private void copySession(SessionLocal from) throws SQLException {
         SessionSettings.copy(from, session, mirror.sequences());
         namedStatements.prepareAgain(session);
