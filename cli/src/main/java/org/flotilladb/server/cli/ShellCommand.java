@@ -22,6 +22,7 @@ import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.dump.DumpLoader;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpSource;
@@ -106,7 +107,7 @@ final class ShellCommand implements Callable<Integer> {
         }
         // The file is opened first, so that a wrong file name does not create a database.
         try (InputStream script = source == null ? null : source.open();
-                Connection connection = connections.open(url)) {
+                Connection connection = connect()) {
             if (script == null) {
                 return runStandardInput(connection, url);
             }
@@ -124,11 +125,15 @@ final class ShellCommand implements Callable<Integer> {
         }
         try (DumpSource dump = source == null ? DumpSource.of(System.in, "standard input") : source.openDump()) {
             dump.check(dialect);
-            try (Connection connection = connections.open(url)) {
+            try (Connection connection = connect()) {
                 SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
                 return new DumpLoader(dump, dialect, connection, runner::run, System.err).load() ? 0 : 1;
             }
         }
+    }
+
+    private Connection connect() throws SQLException {
+        return NodeAddresses.areNodes(url) ? connections.openExisting("shell", url) : connections.open(url);
     }
 
     /**

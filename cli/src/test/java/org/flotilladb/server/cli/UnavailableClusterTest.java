@@ -64,6 +64,8 @@ class UnavailableClusterTest {
         String all = String.join(",", addresses);
         CapturedMain created = CapturedMain.run("shell", "jdbc:flotilla://" + all, "-c", "CREATE TABLE t (id INT)");
         assertEquals(0, created.code(), created.err());
+        assertEquals(
+                "ID\n", CapturedMain.run("shell", all, "-c", "SELECT * FROM t").out());
         while (nodes.size() > 1) {
             nodes.remove(1).close();
         }

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.connect;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Stream;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.server.cli.common.UsageException;
 
@@ -14,8 +15,7 @@ public final class NodeAddresses {
     private NodeAddresses() {}
 
     public static void check(String option, String address) {
-        int colon = address.lastIndexOf(':');
-        if (colon <= 0 || !isPort(address.substring(colon + 1))) {
+        if (!isAddress(address)) {
             throw new UsageException(
                     option + " wants HOST:PORT with a port from 1 to 65535, for example 127.0.0.1:7411, but got '"
                             + address + "'");
@@ -31,6 +31,11 @@ public final class NodeAddresses {
         return given.startsWith("jdbc:");
     }
 
+    /** Whether the argument has the form {@code HOST:PORT,HOST:PORT}. */
+    public static boolean areNodes(String given) {
+        return !isUrl(given) && Stream.of(given.split(",")).allMatch(NodeAddresses::isAddress);
+    }
+
     /** Splits an argument into the addresses of nodes, and validates them. */
     public static List<String> nodes(String command, String given) {
         List<String> nodes = List.of(given.split(","));
@@ -41,6 +46,11 @@ public final class NodeAddresses {
     /** Returns the nodes that the argument names. A URL without nodes has none. */
     public static List<String> hosts(String command, String given) throws SQLException {
         return isUrl(given) ? DatabaseAccess.hosts(given) : nodes(command, given);
+    }
+
+    private static boolean isAddress(String text) {
+        int colon = text.lastIndexOf(':');
+        return colon > 0 && isPort(text.substring(colon + 1));
     }
 
     private static boolean isPort(String text) {
