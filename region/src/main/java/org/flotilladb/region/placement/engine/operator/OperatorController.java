@@ -26,6 +26,8 @@ public final class OperatorController {
     static final int HISTORY = 256;
     /** After a failed operator, a Region receives no new one for this time. */
     private static final long RETRY_NS = 5_000_000_000L;
+    /** A process waits for its hand-over, whose step may only have come too soon after a leader transfer. */
+    private static final long RETRY_HAND_OVER_NS = 1_000_000_000L;
     /** After a transfer because of its load, a Region stays for this time, so that the effect can be measured. */
     private static final long SETTLED_NS = 60_000_000_000L;
 
@@ -234,7 +236,10 @@ public final class OperatorController {
             finished.removeLast();
         }
         if (how == State.STALE || how == State.TIMED_OUT) {
-            pause(failedUntilNs, operator.regionId(), RETRY_NS);
+            pause(
+                    failedUntilNs,
+                    operator.regionId(),
+                    operator.kind() == Kind.HAND_OVER ? RETRY_HAND_OVER_NS : RETRY_NS);
         }
         if (operator.kind() == Kind.BALANCE_LOAD) {
             pause(settledUntilNs, operator.regionId(), SETTLED_NS);
