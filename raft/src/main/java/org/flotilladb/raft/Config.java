@@ -38,6 +38,7 @@ public final class Config {
     final boolean promiseAtStart;
     final long seed;
     final boolean eagerCommit;
+    final int commitStep;
     final boolean batchedAppends;
     final boolean holdUntilDurable;
     final int hibernateAfterTicks;
@@ -74,6 +75,7 @@ public final class Config {
         promiseAtStart = b.promiseAtStart;
         seed = b.seed;
         eagerCommit = b.eagerCommit;
+        commitStep = b.commitStep;
         batchedAppends = b.batchedAppends;
         holdUntilDurable = b.holdUntilDurable;
         hibernateAfterTicks = b.hibernateAfterTicks;
@@ -121,6 +123,7 @@ public final class Config {
         private boolean promiseAtStart = true;
         private long seed;
         private boolean eagerCommit = true;
+        private int commitStep = 1;
         private boolean batchedAppends = true;
         private boolean holdUntilDurable = true;
         private int hibernateAfterTicks;
@@ -322,6 +325,16 @@ public final class Config {
             return this;
         }
 
+        /**
+         * An append carries a new commit index only if it has risen by so many entries, so that the follower applies
+         * them together. Heartbeats and the appends for lease holders always carry it. Above 1 this requires that
+         * {@link #eagerCommit} is off.
+         */
+        public Builder commitStep(int entries) {
+            commitStep = entries;
+            return this;
+        }
+
         /** Whether all proposals made between two Readies are sent in one append instead of one each. */
         public Builder batchedAppends(boolean value) {
             batchedAppends = value;
@@ -387,6 +400,8 @@ public final class Config {
             check(maxSizePerMessageBytes >= 0, "maxSizePerMessageBytes must not be negative");
             check(maxCommittedPerReadyBytes > 0, "maxCommittedPerReadyBytes must be above 0");
             check(maxUncommittedBytes > 0, "maxUncommittedBytes must be above 0");
+            check(commitStep > 0, "commitStep must be above 0, is " + commitStep);
+            check(commitStep == 1 || !eagerCommit, "a commitStep above 1 requires that eagerCommit is off");
             check(maxPendingReads > 0, "maxPendingReads must be above 0");
             check(promiseNs >= 0, "promisedElectionTimeoutNs must not be negative");
             check(clockRateError >= 0 && clockRateError < 0.5, "clockRateError must be in [0, 0.5)");

@@ -67,6 +67,11 @@ final class FollowerLeaseGrantor {
         return !holders.isEmpty();
     }
 
+    /** May be true a little longer than the lease lasts. */
+    boolean isHolder(long peerId) {
+        return holders.containsKey(peerId);
+    }
+
     private void removeExpired() {
         holders.values().removeIf(holder -> node.nowNs >= holder.untilNs);
     }

@@ -334,8 +334,10 @@ final class LeaderState {
      * immediately.
      */
     private void announceCommit() {
-        if (node.config.eagerCommit || node.leaseGrantor.hasHolders()) {
+        if (node.config.eagerCommit) {
             broadcastCommit();
+        } else if (node.leaseGrantor.hasHolders()) {
+            broadcastAppend();
         }
     }
 
@@ -356,15 +358,21 @@ final class LeaderState {
                 return sendSnapshot(to);
             }
         }
-        if (entries.isEmpty() && !evenEmpty) {
+        long committed = node.log.committed();
+        boolean isCommitDue = evenEmpty || (node.leaseGrantor.isHolder(to.id()) && committed > to.sentCommit());
+        if (entries.isEmpty() && !isCommitDue) {
             return false;
         }
+        // A new membership or term must not wait for further entries.
+        boolean isStepComplete =
+                committed - to.sentCommit() >= node.config.commitStep || pendingConfIndex > to.sentCommit();
+        long commit = isCommitDue || isStepComplete ? committed : Math.min(committed, to.sentCommit());
         node.send(node.leaderLease.addSendTime(Message.to(to.id(), MessageType.APP)
                 .log(previousTerm, previous)
                 .entries(entries)
-                .commit(node.log.committed())));
+                .commit(commit)));
         to.sent(entries.size(), Entry.dataBytes(entries));
-        to.sentCommit(node.log.committed());
+        to.sentCommit(commit);
         return true;
     }
 

@@ -216,6 +216,11 @@ public final class RawNode {
         return node.followerLease.heardAsOfNs();
     }
 
+    /** Whether this leader has granted a replica lease that may still be valid. */
+    public boolean hasLeaseHolders() {
+        return node.leaseGrantor.hasHolders();
+    }
+
     /**
      * Returns how long entries held by a quorum have waited for lease holders on this leader since the last call, in
      * nanoseconds.

@@ -104,6 +104,27 @@ class ReplicaLeaseTest {
     }
 
     @Test
+    void onlyALeaseHolderLearnsEachCommitAtOnce() throws Exception {
+        RaftTestGroup group = ledByPeer1(
+                ConfState.ofVoters(1L, 2L, 3L),
+                3,
+                builder -> builder.eagerCommit(false).commitStep(4));
+        group.node(3).wantReplicaLease(true);
+        group.ticks(4);
+        long before = group.node(2).commitIndex();
+        List<Long> steps = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            group.peer(1).propose("x");
+            group.settle();
+            assertEquals(group.node(1).commitIndex(), group.node(3).commitIndex());
+            steps.add(group.node(2).commitIndex() - before);
+        }
+        assertEquals(List.of(0L, 0L, 0L, 0L, 4L, 4L), steps);
+        group.tick();
+        assertEquals(before + 6, group.node(2).commitIndex(), "a heartbeat brings the rest");
+    }
+
+    @Test
     void commitWaitsForLeaseHolder() throws Exception {
         RaftTestGroup group = withHolder();
         long committed = group.node(1).commitIndex();

@@ -124,6 +124,11 @@ public sealed class ReplicationProgress permits Progress {
         sentCommit = commit;
     }
 
+    /** The commit index in the last message to the peer. */
+    public long sentCommit() {
+        return sentCommit;
+    }
+
     /** Whether the peer can apply more entries when it learns this commit index. */
     public boolean canBumpCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;

@@ -102,6 +102,7 @@ final class SimPeer {
                 .hibernateAfterTicks(sim.hibernateAfterTicks)
                 .confChangeValidation(!sim.has(SeededBug.MEMBERSHIP_CHANGES_OVERLAP))
                 .eagerCommit(sim.eagerCommit)
+                .commitStep(sim.eagerCommit ? 1 : (int) id)
                 .batchedAppends(sim.batchedAppends)
                 .maxUncommittedBytes(4000)
                 .maxInflightMessages(sim.maxInflight)

@@ -41,6 +41,9 @@ public final class RaftGroup {
     /** The most entries that the target of a leader transfer may lack. During a transfer the group accepts no writes. */
     private static final long MAX_TRANSFER_LAG = 1000;
 
+    /** A follower without a lease applies so many entries in one write, or what a heartbeat finds committed. */
+    private static final int FOLLOWER_APPLY_ENTRIES = 32;
+
     /** A membership change without effect. */
     public static final ConfChange NO_CHANGE = ConfChange.one(ConfChange.Kind.UPDATE, 0);
 
@@ -159,6 +162,7 @@ public final class RaftGroup {
                 .proposalForwarding(false)
                 .maxInflightBytes(MAX_INFLIGHT_BYTES)
                 .eagerCommit(false)
+                .commitStep(FOLLOWER_APPLY_ENTRIES)
                 .asyncStorageWrites(true)
                 .restAfterTicks(settings.rest().afterTicks())
                 .restWithout(machine::outOfReach)

@@ -26,6 +26,7 @@ import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.proto.RaftMessage;
 import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionEpoch;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RollbackRequest;
@@ -515,7 +516,7 @@ class MergeScenarioTest {
 
     /**
      * The source's leader cannot reach the target's leader for a long time. Then an old commit request arrives. Returns
-     * false if another node became the leader in the meantime and was reachable.
+     * false if another node became the leader in the meantime and was reachable, or if the target has new members.
      */
     private boolean aLateCommit() {
         leadApart();
@@ -534,13 +535,14 @@ class MergeScenarioTest {
                         Long.MAX_VALUE)
                 .forEach(entry -> commit.addEntries(RaftMessageCodec.toProto(entry)));
         pass(10_000);
-        if (merged()) {
+        RegionEpoch targetEpoch = prepared.getMerging().getTarget().getEpoch();
+        if (merged() || !peer(targets, target).region().getEpoch().equals(targetEpoch)) {
             return false;
         }
         RegionRequest late = RegionRequest.newBuilder()
                 .setContext(Context.newBuilder()
                         .setRegionId(target.getId())
-                        .setEpoch(prepared.getMerging().getTarget().getEpoch())
+                        .setEpoch(targetEpoch)
                         .setPeerId(peer(targets, target).peerId()))
                 .setCommitMerge(commit)
                 .build();
