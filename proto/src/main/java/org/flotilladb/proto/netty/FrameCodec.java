@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteOrder;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.UnknownFields;
 
 /**
@@ -116,6 +117,15 @@ final class FrameCodec {
 
         Decoder() {
             super(MAX_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES);
+        }
+
+        /** The frames that arrive together enter the loop of a Store together. */
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
+            MessageGroup.run(() -> {
+                super.channelRead(context, bytes);
+                return null;
+            });
         }
 
         @Override

@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.login.LoginCredentials;
 
@@ -29,6 +30,7 @@ public final class NettyTransport implements MessageTransport {
     private final Runnable onClose;
     private final ConcurrentHashMap<String, NodeConnection> connections = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
+    private final MessageGroup.Destination together = writes -> write(() -> writes.forEach(Runnable::run));
     private volatile boolean closed;
 
     /** Opens connections without encryption. */
@@ -61,13 +63,29 @@ public final class NettyTransport implements MessageTransport {
         NodeConnection connection = connection(address);
         try {
             connection.register(pending, timeoutMs);
-            if (threads.group() instanceof CallerDrivenLoop loop) {
-                loop.send(() -> connection.submit(pending));
-            } else {
-                connection.submit(pending);
+            Runnable write = () -> submit(connection, pending);
+            if (!MessageGroup.add(together, write)) {
+                write(write);
             }
         } catch (VirtualMachineError e) {
             // The caller may be a timer, which could pass this on to no thread that waits.
+            connection.fail(pending.id, NO_MEMORY);
+        }
+    }
+
+    private void write(Runnable requests) {
+        if (threads.group() instanceof CallerDrivenLoop loop) {
+            loop.send(requests);
+        } else {
+            requests.run();
+        }
+    }
+
+    private static void submit(NodeConnection connection, PendingRequest pending) {
+        try {
+            connection.submit(pending);
+        } catch (VirtualMachineError e) {
+            // The other requests of a group still leave.
             connection.fail(pending.id, NO_MEMORY);
         }
     }

@@ -3,6 +3,7 @@ package org.flotilladb.region.client;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.client.lock.DeferredCommit;
 import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.read.RemoteNewestReader;
 import org.flotilladb.region.client.routing.RegionClient;
@@ -117,6 +118,9 @@ public final class NewestReadStatement {
     /** Completes on any thread, with true if the caller may repeat a read that has failed with READ_AGAIN. */
     public CompletableFuture<Boolean> awaitRetry() {
         NewestRows now = rows;
+        if (now != null && now.obstacle() == ReadObstacle.ROW_LOCKED) {
+            deferred().send();
+        }
         return now == null ? CompletableFuture.completedFuture(false) : now.awaitRetry();
     }
 
@@ -153,20 +157,30 @@ public final class NewestReadStatement {
     /** Reads keys that {@link #tryGet} did not serve, in the order of the keys; null for a key without a value. */
     CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         RemoteNewestReader remoteReader = remote;
+        deferred().sendIfLocked(keys);
         return remoteReader == null ? notServed() : remoteReader.getAll(keys);
     }
 
     /** Reads a page that {@link #tryScan} did not serve. */
     CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {
-        RemoteNewestReader remoteReader = remote;
+        RemoteNewestReader remoteReader = remote();
         return remoteReader == null || reverse
                 ? notServed()
                 : remoteReader.scan(start, end, limit, maxBytes, null).thenApply(PushdownPage::page);
     }
 
-    /** The reader of a statement that another process serves, or null. */
+    /** The reader for a scan that another process serves, or null. */
     RemoteNewestReader remote() {
-        return remote;
+        RemoteNewestReader remoteReader = remote;
+        if (remoteReader != null) {
+            deferred().send();
+        }
+        return remoteReader;
+    }
+
+    /** A read of the newest versions waits for locks, also for those that only this client removes. */
+    private DeferredCommit deferred() {
+        return transaction.client().resolver().deferred();
     }
 
     private <T> CompletableFuture<T> notServed() {

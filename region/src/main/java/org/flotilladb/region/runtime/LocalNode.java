@@ -18,14 +18,6 @@ public interface LocalNode extends LocalReads {
         return address.startsWith("file:");
     }
 
-    /**
-     * Runs a task, now or soon, so that its requests to this node share one round and one sync. The task must neither
-     * block nor throw.
-     */
-    default void inOneRound(Runnable requests) {
-        requests.run();
-    }
-
     /** A unique timestamp, or -1 if this node is not the Placement Driver's leader with a valid lease. */
     long tryTimestamp();
 

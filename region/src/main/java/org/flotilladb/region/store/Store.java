@@ -391,15 +391,6 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     @Override
-    public void inOneRound(Runnable task) {
-        if (settings.callerRuns() && stop.isRunning()) {
-            loop.submit(task);
-        } else {
-            task.run();
-        }
-    }
-
-    @Override
     public long tryTimestamp() {
         PlacementGroup group = placement.group();
         return stop.isRunning() && group != null ? group.tryTimestamp() : -1;

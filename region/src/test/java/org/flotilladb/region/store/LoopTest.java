@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.EventLoop;
@@ -66,6 +67,17 @@ class LoopTest {
             runScheduled();
         }));
         assertEquals(List.of("round", "response"), done);
+    }
+
+    @Test
+    void inputsOfAGroupShareARound() {
+        EventLoop loop = loop(true);
+        MessageGroup.run(() -> {
+            loop.submit(() -> done.add("first"));
+            loop.submit(() -> done.add("second"));
+            return done.add("end of the group");
+        });
+        assertEquals(List.of("end of the group", "first", "second", "round"), done);
     }
 
     private void runScheduled() {

@@ -173,6 +173,48 @@ class AsyncCommitTest {
                 cluster.requests.stream().noneMatch(request -> request.hasCheckStatus() || request.hasResolveLock()));
     }
 
+    @Test
+    void clientOfAClusterDefersOnlyCommitsThatFollowEachOtherClosely() {
+        useRemoteClient();
+        commitAtOnce("b", "y");
+        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT"), kindsOfRequests());
+        commitAtOnce("c", "x");
+        assertEquals(List.of("PREWRITE", "PREWRITE"), kindsOfRequests());
+
+        long rounds = cluster.store.counters().rounds();
+        commitAtOnce("d", "w");
+        assertEquals(List.of("COMMIT", "COMMIT", "PREWRITE", "PREWRITE"), kindsOfRequests());
+        assertEquals(1, cluster.store.counters().rounds() - rounds);
+        cluster.run(10);
+        assertEquals(List.of(), cluster.lockedKeys());
+    }
+
+    @Test
+    void clientOfAClusterSendsItsDeferredCommitBeforeItReadsTheKeys() {
+        useRemoteClient();
+        commitAtOnce("b", "y");
+        commitAtOnce("c", "x");
+        Transaction query = client.begin(true);
+        assertTrue(query.newest().beginRemotely(bytes("k")));
+        assertEquals("1", new String(query.get(bytes("x")).getNow(null), StandardCharsets.UTF_8));
+        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT", "READ_NEWEST"), kindsOfRequests());
+    }
+
+    private void commitAtOnce(String first, String second) {
+        Transaction transaction = client.begin(false);
+        transaction.put(bytes(first), bytes("1"));
+        transaction.put(bytes(second), bytes("1"));
+        cluster.requests.clear();
+        assertTrue(transaction.commit().isDone());
+    }
+
+    private void useRemoteClient() {
+        useEmbeddedClient();
+        client = cluster.client();
+        cluster.done(writeBoth(client.begin(false)).commit());
+        cluster.run(100);
+    }
+
     private void useEmbeddedClient() {
         cluster = new VirtualStore(true, ClusterVersion.HIGHEST);
         client = cluster.embeddedClient();

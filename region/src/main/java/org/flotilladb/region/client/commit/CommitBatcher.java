@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.proto.AsyncCommitLimits;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
@@ -128,7 +129,7 @@ final class CommitBatcher {
                                     ? CompletableFuture.completedFuture(null)
                                     : client.regroup(
                                             deadlineNs.getAsLong(), () -> toRegions(keys, 1, deadlineNs, request)))));
-                    return ConcurrentRequests.run(requests, concurrency);
+                    return MessageGroup.run(() -> ConcurrentRequests.run(requests, concurrency));
                 });
     }
 

@@ -103,9 +103,7 @@ public final class TransactionCommitter {
                         return deferred.sendWith(this::severalRegions);
                     }
                     RetryBackoff backoff = new RetryBackoff(client.environment().random());
-                    return deferred.isEmpty()
-                            ? onePhase(route, backoff)
-                            : deferred.sendWith(() -> onePhase(route, backoff));
+                    return deferred.sendWith(() -> onePhase(route, backoff));
                 })
                 .thenCompose(next -> next);
     }

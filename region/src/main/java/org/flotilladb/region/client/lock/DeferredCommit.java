@@ -6,14 +6,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.runtime.LocalNode;
 
 /**
  * Holds back the requests that remove the locks of the last async commit, so that they share the sync of the next commit.
- * The transaction is already committed, so no outcome depends on them. Only a database in a directory defers them: all
- * its transactions use one client, which sends the requests as soon as it needs one of the keys. Thread-safe.
+ * The transaction is already committed, so no outcome depends on them. The client sends them as soon as it needs one of
+ * the keys. Other processes cannot request them, so the client of a cluster defers them only while its commits follow each
+ * other closely. Thread-safe.
  */
 public final class DeferredCommit {
     /** Without a next commit, the requests leave after once or twice this time. */
@@ -23,16 +25,22 @@ public final class DeferredCommit {
     private final AtomicReference<Requests> deferred = new AtomicReference<>();
     private final AtomicBoolean hasTimer = new AtomicBoolean();
 
+    /** When the last async commit has ended. */
+    private volatile long lastCommitNs;
+
     private record Requests(long startTs, List<ByteString> keys, Runnable send) {}
 
     DeferredCommit(ClientEnvironment environment) {
         this.environment = environment;
+        lastCommitNs = environment.clock().nanoTime() - 2 * DELAY_NS;
     }
 
     /** Sends the requests of a committed transaction, now or later. */
     public void add(long startTs, List<ByteString> keys, Runnable send) {
-        LocalNode local = environment.local();
-        if (local == null || !LocalNode.isInDirectory(local.address())) {
+        long nowNs = environment.clock().nanoTime();
+        boolean expectsNext = nowNs - lastCommitNs < 2 * DELAY_NS;
+        lastCommitNs = nowNs;
+        if (!expectsNext && !isInDirectory()) {
             send.run();
             return;
         }
@@ -41,6 +49,11 @@ public final class DeferredCommit {
             before.send.run();
         }
         startTimer();
+    }
+
+    private boolean isInDirectory() {
+        LocalNode local = environment.local();
+        return local != null && LocalNode.isInDirectory(local.address());
     }
 
     /** One timer serves many commits, because each new timer would wake the scheduler's thread. */
@@ -56,31 +69,26 @@ public final class DeferredCommit {
         }
     }
 
-    public boolean isEmpty() {
+    private boolean isEmpty() {
         return deferred.get() == null;
     }
 
-    /** Starts a commit. Its first requests and the deferred ones share a round of the node in this process. */
+    /** Starts a commit. Its first requests and the deferred ones share a packet, and a round of their Store. */
     public <T> CompletableFuture<T> sendWith(Supplier<CompletableFuture<T>> commit) {
-        if (environment.local() == null) {
+        if (isEmpty()) {
             return commit.get();
         }
-        CompletableFuture<Void> inRound = new CompletableFuture<>();
-        CompletableFuture<T> result = inRound.thenCompose(started -> {
-            Requests requests = deferred.getAndSet(null);
-            if (requests != null) {
-                requests.send.run();
-            }
+        return MessageGroup.run(() -> {
+            send();
             return commit.get();
         });
-        environment.local().inOneRound(() -> inRound.complete(null));
-        return result;
     }
 
     /** Sends the deferred requests, if there are any. */
     public void send() {
-        if (!isEmpty()) {
-            sendWith(() -> CompletableFuture.completedFuture(null));
+        Requests requests = deferred.getAndSet(null);
+        if (requests != null) {
+            requests.send.run();
         }
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.common;
 
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -8,6 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.flotilladb.proto.Headroom;
+import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
@@ -38,6 +40,7 @@ public final class EventLoop {
     private final AtomicReference<Thread> runner = new AtomicReference<>();
 
     private final AtomicBoolean woken = new AtomicBoolean();
+    private final MessageGroup.Destination together = this::submitAll;
     private volatile boolean closed;
     private volatile boolean excludesCallers;
     private boolean callerTakesTask;
@@ -83,9 +86,22 @@ public final class EventLoop {
         return queued.get();
     }
 
-    /** Adds an input. It may run within this call, and so may a task of {@link #leaveToCaller}. */
+    /**
+     * Adds an input. It may run within this call, and so may a task of {@link #leaveToCaller}. The inputs of a {@link MessageGroup}
+     * are added at its end.
+     */
     public void submit(Runnable input) {
-        submit(input, true);
+        if (!MessageGroup.add(together, input)) {
+            submit(input, true);
+        }
+    }
+
+    private void submitAll(List<Runnable> inputs) {
+        int last = inputs.size() - 1;
+        for (int i = 0; i < last; i++) {
+            enqueue(inputs.get(i));
+        }
+        submit(inputs.get(last), true);
     }
 
     /** Adds the result of a task of {@link #leaveToCaller}. The thread receives no further task, so that its call ends. */

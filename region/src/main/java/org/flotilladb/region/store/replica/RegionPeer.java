@@ -258,6 +258,11 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         return reads.leaseHolds();
     }
 
+    @Override
+    public boolean hasLeaseHolders() {
+        return replica.node().hasLeaseHolders();
+    }
+
     // ---- time ------------------------------------------------------------------------------------------------------
 
     @Override

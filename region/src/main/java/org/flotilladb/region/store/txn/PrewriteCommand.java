@@ -286,7 +286,7 @@ final class PrewriteCommand {
             MvccCommands.prewrite(
                     write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, writes);
         }
-        answer.setHasWaiters(!txn.waitQueue.isEmpty());
+        answer.setHasWaiters(!txn.waitQueue.isEmpty() || txn.leader.hasLeaseHolders());
         // After a merge, a repeated request can have keys that were locked before.
         propose(writes, keys, answer.setMinCommitTs(Math.max(minCommitTs, answer.getMinCommitTs())));
     }

@@ -12,6 +12,9 @@ public interface RegionLeader {
     /** Whether the leader's lease is valid: no other leader can exist now. */
     boolean leaseHolds();
 
+    /** Whether other replicas serve reads. These wait for each lock that they meet. */
+    boolean hasLeaseHolders();
+
     /** Ends the hibernation of the Raft group, so that the next heartbeats renew the lease. */
     void wake();
 }
