@@ -53,7 +53,6 @@ final class RequestDispatcher {
     private final TimestampRequests reads;
     private final LateRequests late;
     private final AtomicInteger directReads = new AtomicInteger();
-    private final Consumer<RegionPeer> touch;
     private final PlacementHost placement;
     private final PlacementConnection cluster;
     private final TimestampLimit limit;
@@ -62,7 +61,6 @@ final class RequestDispatcher {
     private final Supplier<String> whyStopped;
 
     /**
-     * @param touch marks a peer that has work for the next round; called in the loop
      * @param whyStopped returns null while the Store runs
      */
     RequestDispatcher(
@@ -73,7 +71,6 @@ final class RequestDispatcher {
             LocalReader reader,
             NewestRequests newest,
             TimestampRequests reads,
-            Consumer<RegionPeer> touch,
             PlacementHost placement,
             PlacementConnection cluster,
             StoreCounters counters,
@@ -88,7 +85,6 @@ final class RequestDispatcher {
         this.newest = newest;
         this.reads = reads;
         this.late = new LateRequests(this::tryTimestamps, reader, settings.failPoints());
-        this.touch = touch;
         this.placement = placement;
         this.cluster = cluster;
         this.limit = cluster.timestamps();
@@ -175,7 +171,7 @@ final class RequestDispatcher {
             }
             peer.handle(
                     new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
-            touch.accept(peer);
+            regions.executed(peer);
         });
     }
 

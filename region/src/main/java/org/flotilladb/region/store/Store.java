@@ -195,7 +195,6 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 reader,
                 new NewestRequests(forOthers),
                 new TimestampRequests(byKey, reader, settings.rowPrograms()),
-                peer -> touch(peer.group()),
                 placement,
                 cluster,
                 counters,

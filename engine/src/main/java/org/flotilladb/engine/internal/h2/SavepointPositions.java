@@ -24,6 +24,8 @@ public final class SavepointPositions {
     private final long sessionId;
     /** The map in H2's present transaction; null until it is needed. */
     private TransactionMap<Long, Long> map;
+    /** The map in an earlier transaction, which saves the search by its name. An instance serves one H2 database. */
+    private TransactionMap<Long, Long> lastMap;
     /** The number of the transaction. Numbers that H2 has kept from earlier transactions are ignored. */
     private long serial;
     /** For each serial number, the buffer position after its last write. */
@@ -71,7 +73,10 @@ public final class SavepointPositions {
             return;
         }
         if (map == null) {
-            map = session.getTransaction().openMap(MAP, LongDataType.INSTANCE, LongDataType.INSTANCE);
+            map = lastMap != null
+                    ? lastMap.getInstance(session.getTransaction())
+                    : session.getTransaction().openMap(MAP, LongDataType.INSTANCE, LongDataType.INSTANCE);
+            lastMap = map;
         }
         if (count == ends.length) {
             ends = Arrays.copyOf(ends, count * 2);

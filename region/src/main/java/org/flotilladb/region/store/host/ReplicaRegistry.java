@@ -383,10 +383,20 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         unanswered.add(existing(regionId));
     }
 
+    /** A peer takes part in the round only if its commands have left work for Raft. Locks and reads leave none. */
+    public void executed(RegionPeer peer) {
+        if (peer.group().hasReady()) {
+            touch(peer);
+        } else {
+            touched(peer.group());
+        }
+    }
+
     /** Answers the writes that needed no log entry. The commands that have waited for their keys may add more. */
     public void answerUnlogged() {
         for (RegionPeer peer = unanswered.poll(); peer != null; peer = unanswered.poll()) {
             peer.proposals().answerFinished();
+            executed(peer);
         }
         if (shared.pruner() != null && shared.pruner().isDue()) {
             shared.pruner().prune();
