@@ -153,9 +153,7 @@ public final class NettyServer implements AutoCloseable {
                         FrameCodec.addTo(connection.pipeline());
                         // One read can return several frames. This handler holds them back while reading is off.
                         connection.pipeline().addLast(new FlowControlHandler());
-                        connection
-                                .pipeline()
-                                .addLast(new Connection(policy, login, handler, intake, logged, threads.transfers()));
+                        connection.pipeline().addLast(new Connection(policy, login, handler, intake, logged, threads));
                     }
                 });
         ChannelFuture registered = bootstrap.register().awaitUninterruptibly();
@@ -203,14 +201,16 @@ public final class NettyServer implements AutoCloseable {
         private final MessageHandler handler;
         private final RequestMemoryLimit intake;
         private final Set<String> logged;
-        private final LastProgress transfers;
+        private final NettyThreads threads;
         private final AtomicInteger inFlight = new AtomicInteger();
         private final AtomicLong inFlightBytes = new AtomicLong();
         /** Of the responses that are not yet written to the connection. */
         private final AtomicLong unreadBytes = new AtomicLong();
 
         /** The accepted handshake of the other side, or null. */
-        private Handshake remote;
+        private volatile Handshake remote;
+
+        private boolean changesLoop;
 
         private AccessRights rights = AccessRights.ALL;
 
@@ -227,8 +227,8 @@ public final class NettyServer implements AutoCloseable {
                 MessageHandler handler,
                 RequestMemoryLimit intake,
                 Set<String> logged,
-                LastProgress transfers) {
-            this.transfers = transfers;
+                NettyThreads threads) {
+            this.threads = threads;
             this.policy = policy;
             this.login = login;
             this.handler = handler;
@@ -308,7 +308,7 @@ public final class NettyServer implements AutoCloseable {
         private void reportProgress(ChannelHandlerContext context) {
             reportsProgress = false;
             if (inFlight.get() > 0 && context.channel().isActive()) {
-                if (transfers.ageMs() < REPORT_PROGRESS_MS) {
+                if (threads.transfers().ageMs() < REPORT_PROGRESS_MS) {
                     pacer.sendReceipt(true);
                 }
                 reportProgressLater(context);
@@ -400,6 +400,9 @@ public final class NettyServer implements AutoCloseable {
             if (!first.hasHandshake()) {
                 throw new ProtocolException("the first frame is no handshake");
             }
+            if (changesLoop) {
+                throw new ProtocolException("it does not wait for the answer to its handshake");
+            }
             Handshake handshake = first.getHandshake();
             // Read before the decision. A node may learn its cluster at any moment, and a client of this cluster would
             // take a rejection with the new id as final.
@@ -451,13 +454,29 @@ public final class NettyServer implements AutoCloseable {
             send(context, handshake).addListener(ChannelFutureListener.CLOSE);
         }
 
+        /** The connection of a node first moves to another event loop. It is silent until it has the answer. */
         private void welcome(ChannelHandlerContext context, Handshake handshake, Handshake.Builder own) {
+            login.end();
+            if (!isNode(handshake)) {
+                open(context, handshake, own);
+                return;
+            }
+            changesLoop = true;
+            Channel channel = context.channel();
+            channel.deregister()
+                    .addListener(left -> threads.peerLoop().register(channel).addListener(arrived -> {
+                        if (arrived.isSuccess()) {
+                            open(context, handshake, own);
+                        }
+                    }));
+        }
+
+        private void open(ChannelHandlerContext context, Handshake handshake, Handshake.Builder own) {
             send(context, own.setPacesFrames(handshake.getPacesFrames()));
             if (handshake.getPacesFrames()) {
                 pacer = FramePacer.ofServer();
                 context.pipeline().addBefore(context.name(), null, pacer);
             }
-            login.end();
             remote = handshake;
             FrameCodec.welcome(context.pipeline());
             policy.welcomed(remote);

@@ -1,5 +1,6 @@
 package org.flotilladb.proto.netty;
 
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -32,26 +33,33 @@ public final class NettyThreads implements AutoCloseable {
         });
     }
 
+    private final String name;
     private final EventLoopGroup group;
     private final HashedWheelTimer timer;
     /** When a slow transfer of a transport on these threads last advanced. The responses of the node may wait for it. */
     private final LastProgress transfers = new LastProgress();
 
+    /** Null until another node connects. Written under the monitor. */
+    private volatile EventLoop peerLoop;
+
     public NettyThreads(String name, int threads) {
-        this(
-                name,
-                new MultiThreadIoEventLoopGroup(
-                        threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()) {
-                    @Override
-                    protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
-                        return new DirectWriteLoop(this, executor, selectors);
-                    }
-                });
+        this(name, loops(name, threads));
     }
 
     private NettyThreads(String name, EventLoopGroup group) {
+        this.name = name;
         this.group = group;
         timer = new HashedWheelTimer(new DefaultThreadFactory(name + "-timer", true), TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private static EventLoopGroup loops(String name, int threads) {
+        return new MultiThreadIoEventLoopGroup(
+                threads, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()) {
+            @Override
+            protected IoEventLoop newChild(Executor executor, IoHandlerFactory selectors, Object... unused) {
+                return new DirectWriteLoop(this, executor, selectors);
+            }
+        };
     }
 
     /** One event loop for a client whose threads wait with {@link org.flotilladb.proto.ResponseWait}. */
@@ -61,6 +69,20 @@ public final class NettyThreads implements AutoCloseable {
 
     EventLoopGroup group() {
         return group;
+    }
+
+    /** The event loop for the connections that other nodes have opened. */
+    synchronized EventLoop peerLoop() {
+        if (peerLoop == null && !group.isShuttingDown()) {
+            peerLoop = loops(name + "-peers", 1).next();
+        }
+        return peerLoop == null ? group.next() : peerLoop;
+    }
+
+    /** Whether the calling thread reads the messages of other nodes. No client waits for it, so it may wait for the disk. */
+    public boolean readsPeers() {
+        EventLoop loop = peerLoop;
+        return loop != null && loop.inEventLoop();
     }
 
     LastProgress transfers() {
@@ -86,8 +108,11 @@ public final class NettyThreads implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         timer.stop();
         group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        if (peerLoop != null) {
+            peerLoop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        }
     }
 }

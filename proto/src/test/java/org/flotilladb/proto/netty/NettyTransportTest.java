@@ -93,6 +93,40 @@ class NettyTransportTest {
         }
     }
 
+    /** The thread stands for a follower that waits for its disk. */
+    @Test
+    void clientsAreServedWhileTheThreadOfPeersWaits() throws Exception {
+        CompletableFuture<Void> waits = new CompletableFuture<>();
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        MessageHandler node = new MessageHandler() {
+            @Override
+            public void onMessage(Envelope message) {}
+
+            @Override
+            public void onRequest(Envelope request, Responder responder) {
+                if (threads.readsPeers()) {
+                    waits.complete(null);
+                    disk.join();
+                }
+                responder.respond(status(1));
+            }
+        };
+        try (NettyServer server = NettyServer.bind(
+                        threads, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), new AsNode(), node);
+                NettyTransport ofNode = new NettyTransport(threads, new AsNode(), () -> {})) {
+            Outcome ofPeer = new Outcome();
+            ofNode.request(address(server), STATUS_REQUEST, LONG_MS, ofPeer);
+            try {
+                waits.get();
+                assertEquals(
+                        status(1), ask(address(server), STATUS_REQUEST, LONG_MS).get());
+            } finally {
+                disk.complete(null);
+            }
+            assertEquals(status(1), ofPeer.get());
+        }
+    }
+
     @Test
     void eachAttemptTriesAllAddressesOfAName() throws Exception {
         InetAddress[] addresses = {InetAddress.getByName("::1"), InetAddress.getByName("127.0.0.1")};

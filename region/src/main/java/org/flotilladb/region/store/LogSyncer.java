@@ -20,6 +20,9 @@ final class LogSyncer {
     /** A Store is under load while its batches have more entries on average. */
     private static final double BUSY_ENTRIES = 1.5;
 
+    /** Beside a longer fsync, a thread switch is too small to save. The messages of other nodes must not wait that long. */
+    private static final long MAX_PEER_SYNC_NS = 5_000_000L;
+
     private static final int MAX_COUNTED_ENTRIES = 8;
     private static final int MEAN_PARTS = 16;
 
@@ -34,6 +37,8 @@ final class LogSyncer {
     private long synced;
     private int syncTicks;
     private double meanEntries;
+    /** Whether a leader on this Store has written entries since the last tick. */
+    private boolean hasLed;
 
     /** The first failed fsync. A later one may report success although the data is lost. Guarded by this. */
     private StorageException failure;
@@ -71,11 +76,13 @@ final class LogSyncer {
      * Writes a batch that needs an fsync.
      *
      * @param later whether the fsync may wait for {@link #start}
+     * @param leads whether the batch has entries of a leader
      */
-    void writeDurably(LogBatch batch, int entries, boolean later) {
+    void writeDurably(LogBatch batch, int entries, boolean later, boolean leads) {
         written++;
+        hasLed |= leads;
         meanEntries += (Math.min(entries, MAX_COUNTED_ENTRIES) - meanEntries) / MEAN_PARTS;
-        boolean staysInLoop = settings.savesSwitches() && meanEntries > BUSY_ENTRIES;
+        boolean staysInLoop = settings.savesSwitches() && hasLed && meanEntries > BUSY_ENTRIES;
         loop.excludeCallers(staysInLoop);
         if (later && !staysInLoop && settings.syncThreads() != null) {
             write(batch);
@@ -98,9 +105,17 @@ final class LogSyncer {
         requested = batch;
         syncTicks = 0;
         Runnable sync = () -> syncOutsideLoop(batch);
-        if (hasMoreWork || !settings.callerSyncs() || !loop.leaveToCaller(sync)) {
+        if (hasMoreWork || !callerMaySync() || !loop.leaveToCaller(sync)) {
             settings.syncThreads().execute(sync);
         }
+    }
+
+    /** A leader leaves the thread of its peers free, because their acknowledgments end its commits. */
+    private boolean callerMaySync() {
+        return settings.callerSyncs()
+                || (!hasLed
+                        && times.meanNs() < MAX_PEER_SYNC_NS
+                        && settings.readsPeers().getAsBoolean());
     }
 
     private void syncOutsideLoop(long batch) {
@@ -129,6 +144,7 @@ final class LogSyncer {
             loop.excludeCallers(false);
         }
         writtenAtTick = written;
+        hasLed = false;
         if (isSyncing() && ++syncTicks > MAX_SYNC_TICKS) {
             syncNow();
         }

@@ -158,12 +158,14 @@ final class RoundProcessor {
         boolean sync = false;
         int entries = 0;
         boolean later = true;
+        boolean leads = false;
         boolean applies = false;
         for (RaftGroup group : ready) {
             if (group.collect(batch, hosted::send)) {
                 sync = true;
                 entries += group.newEntries();
                 later &= group.maySyncLater();
+                leads |= group.node().isLeader();
             }
             applies |= group.hasUnapplied();
         }
@@ -171,7 +173,7 @@ final class RoundProcessor {
         hosted.beginInstalls(ready);
         if (!batch.isEmpty()) {
             if (sync) {
-                syncer.writeDurably(batch, entries, later);
+                syncer.writeDurably(batch, entries, later, leads);
             } else {
                 syncer.write(batch);
             }

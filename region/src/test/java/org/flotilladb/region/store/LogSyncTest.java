@@ -27,7 +27,12 @@ import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.common.CommitSettings;
+import org.flotilladb.region.store.common.EventLoop;
+import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.common.StoreSettings;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The fsync of the log runs outside the loop. The test runs all tasks itself, on one thread. */
 class LogSyncTest {
@@ -102,7 +107,7 @@ class LogSyncTest {
 
     @Test
     void singleCallerRunsItsOwnFsync() {
-        open(CommitSettings.syncedByCallerOr(syncs));
+        open(CommitSettings.syncedByCallerOr(syncs, 2));
         long before = disk.syncCount();
         assertTrue(write("a").isDone());
         assertEquals(1, disk.syncCount() - before);
@@ -136,6 +141,31 @@ class LogSyncTest {
         List<CompletableFuture<Void>> commits = List.of(write("a"), write("b"));
         store.close();
         commits.forEach(this::result);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, false, 0, true",
+        "false, false, 0, false",
+        "true, true, 0, false",
+        "true, false, 100000000, false"
+    })
+    void threadOfPeersRunsTheFsyncOfAFollowerWithAFastDisk(
+            boolean readsPeers, boolean leads, long lastSyncNs, boolean syncsAtOnce) {
+        StoreSettings settings = EmbeddedStore.SETTINGS.withCommits(
+                CommitSettings.syncedBy(syncs, 8).withPeerThread(() -> readsPeers));
+        SyncTimes times = new SyncTimes(EmbeddedStore.ADDRESS);
+        times.add(lastSyncNs);
+        EventLoop loop = new EventLoop(tasks, true, () -> {}, failure -> {});
+        LogSyncer syncer =
+                new LogSyncer(new StoreResources(settings, new SystemClock(), null, disk, null, null), loop, times);
+        loop.submit(() -> {
+            syncer.writeDurably(disk.batch(), 1, true, leads);
+            syncer.start(false);
+        });
+        assertEquals(syncsAtOnce ? 1 : 0, syncer.synced());
+        syncs.runAll();
+        assertEquals(1, syncer.synced());
     }
 
     private void open(CommitSettings commits) {

@@ -147,12 +147,13 @@ final class EmbeddedDatabase {
     }
 
     private CommitSettings commits() {
+        int processors = Runtime.getRuntime().availableProcessors();
         if (addresses.size() > 1) {
-            return path == null
-                    ? CommitSettings.IN_LOOP
-                    : CommitSettings.syncedBy(syncs, Runtime.getRuntime().availableProcessors());
+            return path == null ? CommitSettings.IN_LOOP : CommitSettings.syncedBy(syncs, processors);
         }
-        return path == null ? CommitSettings.inMemory(this::oldestReadTs) : CommitSettings.syncedByCallerOr(syncs);
+        return path == null
+                ? CommitSettings.inMemory(this::oldestReadTs)
+                : CommitSettings.syncedByCallerOr(syncs, processors);
     }
 
     private long oldestReadTs() {

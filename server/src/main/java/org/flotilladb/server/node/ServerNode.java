@@ -216,7 +216,8 @@ public final class ServerNode implements AutoCloseable {
             store = new Store(
                     storeSettings(nodeId, peers)
                             .withCommits(CommitSettings.syncedBy(
-                                    syncs, Runtime.getRuntime().availableProcessors()))
+                                            syncs, Runtime.getRuntime().availableProcessors())
+                                    .withPeerThread(threads::readsPeers))
                             .withBackground(background)
                             .withProcessorPercent(keep(new ProcessorMonitor(background))::percent)
                             .withRowPrograms(SqlRowProgram::load)

@@ -25,8 +25,10 @@ final class SimSyncThreads implements Scheduler {
     static CommitSettings draw(Scheduler node, RandomSource random) {
         return switch (random.nextInt(4)) {
             case 0 -> CommitSettings.IN_LOOP;
-            case 1 -> CommitSettings.syncedByCallerOr(new SimSyncThreads(node, random));
-            default -> CommitSettings.syncedBy(new SimSyncThreads(node, random), 1 + random.nextInt(4));
+            case 1 -> CommitSettings.syncedByCallerOr(new SimSyncThreads(node, random), 1 + random.nextInt(4));
+            default ->
+                CommitSettings.syncedBy(new SimSyncThreads(node, random), 1 + random.nextInt(4))
+                        .withPeerThread(() -> random.nextInt(2) == 0);
         };
     }
 
