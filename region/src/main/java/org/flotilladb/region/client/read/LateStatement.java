@@ -118,7 +118,7 @@ public final class LateStatement {
             byte[] key, Function<NewestRows, T> here, Function<RemoteNewestReader, CompletableFuture<T>> remotely) {
         LocalNode local = client.environment().local();
         if (local == null) {
-            return remotely.apply(new RemoteNewestReader(client, NO_KEY)).exceptionally(refused -> null);
+            return remotely.apply(RemoteNewestReader.beforeWrite(client)).exceptionally(refused -> null);
         }
         try (NewestRows rows = local.newest(key, false, null)) {
             return CompletableFuture.completedFuture(rows.obstacle() == null ? here.apply(rows) : null);

@@ -29,15 +29,36 @@ import org.flotilladb.region.runtime.ReadObstacle;
  * serve fails in the same way. One thread at a time uses an instance.
  */
 public final class RemoteNewestReader {
+    private static final Envelope PROBE = Envelope.newBuilder()
+            .setRegionRequest(RegionRequest.newBuilder().setReadNewest(ReadNewestRequest.getDefaultInstance()))
+            .build();
+
+    /** Response times on one machine differ by this much without a reason. */
+    private static final long QUERY_MIN_GAIN_NS = 50_000L;
+
+    /** The lease of a follower costs each write further messages, so the read of a write leaves only a distant leader. */
+    private static final long WRITE_MIN_GAIN_NS = 5_000_000L;
+
     private final RegionClient client;
+    private final long minGainNs;
     private final ByteString besideKey;
     private boolean used;
     private volatile byte[] besideValue;
 
     /** @param besideKey a key whose newest value is returned with the rows; it is of the same moment or a later one */
     public RemoteNewestReader(RegionClient client, byte[] besideKey) {
+        this(client, ProtoBytes.wrap(besideKey), QUERY_MIN_GAIN_NS);
+    }
+
+    private RemoteNewestReader(RegionClient client, ByteString besideKey, long minGainNs) {
         this.client = client;
-        this.besideKey = ProtoBytes.wrap(besideKey);
+        this.besideKey = besideKey;
+        this.minGainNs = minGainNs;
+    }
+
+    /** For the early read of a statement that writes. */
+    static RemoteNewestReader beforeWrite(RegionClient client) {
+        return new RemoteNewestReader(client, ByteString.EMPTY, WRITE_MIN_GAIN_NS);
     }
 
     private static ClientException readAgain() {
@@ -99,9 +120,33 @@ public final class RemoteNewestReader {
         request.setBeside(besideKey);
         return route.thenCompose(found -> {
             CompletableFuture<ReadNewestResponse> result = new CompletableFuture<>();
-            Peer nearest = client.replicas().nearest(found.region(), found.leaderStoreId());
+            if (client.replicas().isProbeDue()) {
+                found.region().getPeersList().forEach(peer -> probe(peer.getStoreId()));
+            }
+            Peer nearest = client.replicas().nearest(found.region(), found.leaderStoreId(), minGainNs);
             sendTo(found, nearest, request, result, nearest.getStoreId() != found.leaderStoreId());
             return result;
+        });
+    }
+
+    /** Each Store rejects a read without keys at once, and requests no lease for it. */
+    private void probe(long storeId) {
+        String address = client.cache().address(storeId);
+        if (address == null) {
+            return;
+        }
+        long sentNs = client.nowNs();
+        long timeoutMs = client.settings().requestTimeoutMs();
+        client.environment().transport().request(address, PROBE, timeoutMs, new MessageTransport.ResponseHandler() {
+            @Override
+            public void onResponse(Envelope envelope) {
+                client.replicas().answered(storeId, client.nowNs() - sentNs);
+            }
+
+            @Override
+            public void onFailure(MessageTransport.Failure failure) {
+                client.replicas().refused(storeId);
+            }
         });
     }
 
@@ -128,7 +173,6 @@ public final class RemoteNewestReader {
                         .setPeerId(peer.getId()))
                 .setReadNewest(request)
                 .build();
-        long sentNs = client.nowNs();
         Envelope message = Envelope.newBuilder().setRegionRequest(command).build();
         long timeoutMs = client.settings().requestTimeoutMs();
         client.environment().transport().request(address, message, timeoutMs, new MessageTransport.ResponseHandler() {
@@ -136,11 +180,11 @@ public final class RemoteNewestReader {
             public void onResponse(Envelope envelope) {
                 RegionResponse response = envelope.getRegionResponse();
                 if (response.hasReadNewest()) {
-                    client.replicas().answered(peer.getStoreId(), client.nowNs() - sentNs);
                     ReadNewestResponse rows = response.getReadNewest();
                     besideValue = rows.getBesideFound() ? rows.getBesideValue().toByteArray() : null;
                     result.complete(rows);
-                } else if (response.getError().hasChangeRefused()) {
+                } else if (response.getError().hasChangeRefused() || peer.getStoreId() == route.leaderStoreId()) {
+                    // A leader that responds stays the first choice.
                     result.completeExceptionally(readAgain());
                 } else {
                     refused();
