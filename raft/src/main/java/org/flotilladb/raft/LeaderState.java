@@ -14,6 +14,8 @@ final class LeaderState {
     private long uncommittedBytes;
     /** A membership change is rejected until the entry at this index is applied. */
     private long pendingConfIndex;
+    /** Up to this index, followers learn of commits without waiting for a complete step. */
+    private long awaitedIndex;
 
     /** The entry that removes this leader from the voters. The leader appends nothing after it. */
     private long ownRemovalIndex;
@@ -341,6 +343,10 @@ final class LeaderState {
         }
     }
 
+    void skipCommitStep() {
+        awaitedIndex = node.log.lastIndex();
+    }
+
     boolean sendAppend(ReplicationProgress to, boolean evenEmpty) {
         if (to.paused()) {
             return false;
@@ -364,8 +370,8 @@ final class LeaderState {
             return false;
         }
         // A new membership or term must not wait for further entries.
-        boolean isStepComplete =
-                committed - to.sentCommit() >= node.config.commitStep || pendingConfIndex > to.sentCommit();
+        boolean isStepComplete = committed - to.sentCommit() >= node.config.commitStep
+                || Math.max(pendingConfIndex, awaitedIndex) > to.sentCommit();
         long commit = isCommitDue || isStepComplete ? committed : Math.min(committed, to.sentCommit());
         node.send(node.leaderLease.addSendTime(Message.to(to.id(), MessageType.APP)
                 .log(previousTerm, previous)

@@ -63,6 +63,11 @@ public final class RawNode {
         }
     }
 
+    /** Lets each append carry the commit index until the followers know that the present log is committed. */
+    public void skipCommitStep() {
+        node.leaderState.skipCommitStep();
+    }
+
     /** Sends the commit index to the followers with the next Ready, even if {@code eagerCommit} is off. */
     public void announceCommit() {
         if (node.isLeader()) {

@@ -122,6 +122,13 @@ class ReplicaLeaseTest {
         assertEquals(List.of(0L, 0L, 0L, 0L, 4L, 4L), steps);
         group.tick();
         assertEquals(before + 6, group.node(2).commitIndex(), "a heartbeat brings the rest");
+
+        group.peer(1).propose("awaited by a reader");
+        group.settle();
+        group.node(1).skipCommitStep();
+        group.peer(1).propose("x");
+        group.settle();
+        assertEquals(before + 7, group.node(2).commitIndex());
     }
 
     @Test

@@ -205,7 +205,8 @@ public final class PendingProposals implements CommandLog {
     }
 
     @Override
-    public long lastIndex() {
+    public long closeIndex() {
+        replica.node().skipCommitStep();
         return replica.node().lastIndex();
     }
 

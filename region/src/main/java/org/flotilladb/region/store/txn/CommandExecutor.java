@@ -137,7 +137,7 @@ public final class CommandExecutor {
     private void answerRead(PendingCommand command, long readTs, RegionResponse.Builder response) {
         if (command.request.getContext().getClosesTimestamp()) {
             txn.raiseMaxTs(readTs);
-            response.setClosedIndex(log.lastIndex());
+            response.setClosedIndex(log.closeIndex());
         }
         answerRead(command, response);
     }

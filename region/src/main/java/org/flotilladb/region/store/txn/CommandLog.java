@@ -22,5 +22,6 @@ public interface CommandLog {
 
     void proposeUnlatched(PendingCommand command, RegionEntry.Builder entry, RegionResponse response);
 
-    long lastIndex();
+    /** The last index of the log. Followers learn soon that it is committed, because a reader waits for it there. */
+    long closeIndex();
 }
