@@ -167,6 +167,11 @@ public final class RaftSimulation {
         return bug == which;
     }
 
+    /** False if this seed draws settings with which the bug is harmless. Most seeds do for a promise that is not stored. */
+    boolean mayShowBug() {
+        return !has(SeededBug.PROMISE_NOT_STORED) || (changesPromise && crashes);
+    }
+
     /** Runs the given number of events. Throws at the first violated invariant. */
     public RaftSimulation run(long eventCount) {
         for (SimPeer peer : peers.values()) {

@@ -28,7 +28,7 @@ class RaftSimulationTest {
     /** Seeds with fewer elections do not count. */
     private static final int MIN_ELECTIONS = 5;
 
-    private static final int BUG_SEEDS = 400;
+    private static final int BUG_SEEDS = 1000;
 
     @Test
     void invariantsHold() {
@@ -98,9 +98,14 @@ class RaftSimulationTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("simulation")
     void invariantsDetectSeededBug(SeededBug bug) {
-        for (long seed = 1; seed <= BUG_SEEDS; seed++) {
+        for (long seed = 1, tried = 0; tried < BUG_SEEDS; seed++) {
+            RaftSimulation simulation = new RaftSimulation(seed, bug);
+            if (!simulation.mayShowBug()) {
+                continue;
+            }
+            tried++;
             try {
-                new RaftSimulation(seed, bug).run(20_000);
+                simulation.run(20_000);
             } catch (RaftInvariants.Violation | RaftInvariantException caught) {
                 System.out.println(bug + " caught by seed " + seed + ": " + caught.getMessage());
                 return;
