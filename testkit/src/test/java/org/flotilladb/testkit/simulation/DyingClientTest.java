@@ -275,6 +275,8 @@ class DyingClientTest extends ReadScenario {
                 WorkloadKeys.bytes(WorkloadKeys.junk(0) + lives + "b"),
                 WorkloadKeys.bytes(WorkloadKeys.junk(life.oneRegion ? 0 : WorkloadKeys.BRANCHES - 1) + lives + "c"));
         done(putAll(other.begin(IsolationLevel.SNAPSHOT), keys, WorkloadKeys.bytes("old")));
+        // Otherwise the client might resolve these locks, and would need more messages than in the other lives.
+        other.sendDeferredCommit();
         if (life.left) {
             leaveLocks(keys);
         }
