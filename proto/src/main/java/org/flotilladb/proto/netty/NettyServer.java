@@ -70,8 +70,11 @@ public final class NettyServer implements AutoCloseable {
     /** Well below the timeouts of requests. */
     private static final long REPORT_PROGRESS_MS = 500;
 
-    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    /** Once closed, it also closes the connections that are added later. */
+    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+
     private final Channel channel;
+    private volatile boolean closed;
 
     private NettyServer(Channel channel) {
         this.channel = channel;
@@ -153,7 +156,9 @@ public final class NettyServer implements AutoCloseable {
                         FrameCodec.addTo(connection.pipeline());
                         // One read can return several frames. This handler holds them back while reading is off.
                         connection.pipeline().addLast(new FlowControlHandler());
-                        connection.pipeline().addLast(new Connection(policy, login, handler, intake, logged, threads));
+                        connection
+                                .pipeline()
+                                .addLast(new Connection(policy, login, handler, intake, logged, threads, self[0]));
                     }
                 });
         ChannelFuture registered = bootstrap.register().awaitUninterruptibly();
@@ -179,6 +184,7 @@ public final class NettyServer implements AutoCloseable {
 
     @Override
     public void close() {
+        closed = true;
         channel.close().awaitUninterruptibly();
         connections.close().awaitUninterruptibly();
         // Java frees the port of a registered channel at the next selection. A task that the loop itself schedules runs
@@ -202,6 +208,7 @@ public final class NettyServer implements AutoCloseable {
         private final RequestMemoryLimit intake;
         private final Set<String> logged;
         private final NettyThreads threads;
+        private final NettyServer server;
         private final AtomicInteger inFlight = new AtomicInteger();
         private final AtomicLong inFlightBytes = new AtomicLong();
         /** Of the responses that are not yet written to the connection. */
@@ -227,8 +234,10 @@ public final class NettyServer implements AutoCloseable {
                 MessageHandler handler,
                 RequestMemoryLimit intake,
                 Set<String> logged,
-                NettyThreads threads) {
+                NettyThreads threads,
+                NettyServer server) {
             this.threads = threads;
+            this.server = server;
             this.policy = policy;
             this.login = login;
             this.handler = handler;
@@ -465,7 +474,10 @@ public final class NettyServer implements AutoCloseable {
             Channel channel = context.channel();
             channel.deregister()
                     .addListener(left -> threads.peerLoop().register(channel).addListener(arrived -> {
-                        if (arrived.isSuccess()) {
+                        if (server.closed) {
+                            // The former loop can no longer close the connection.
+                            context.close();
+                        } else if (arrived.isSuccess()) {
                             open(context, handshake, own);
                         }
                     }));

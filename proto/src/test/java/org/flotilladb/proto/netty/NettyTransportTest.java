@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.Envelope;
@@ -90,6 +91,24 @@ class NettyTransportTest {
             ofNode.send(address(server), message);
             assertEquals(message, node.messages.poll(LONG_MS, TimeUnit.MILLISECONDS));
             ofNode.close();
+        }
+    }
+
+    /** The other node would otherwise keep talking to a server whose port another one has taken over. */
+    @Test
+    void closingServerEndsConnectionsThatAreBeingOpened() throws Exception {
+        for (int round = 0; round < 500; round++) {
+            try (NettyTransport ofNode = new NettyTransport(threads, new AsNode(), () -> {})) {
+                NettyServer server = serve(0, new Node());
+                String address = address(server);
+                ofNode.request(address, STATUS_REQUEST, LONG_MS, new Outcome());
+                // Each round closes the server at another step of the handshake.
+                LockSupport.parkNanos(round % 100 * 10_000L);
+                server.close();
+                Outcome later = new Outcome();
+                ofNode.request(address, STATUS_REQUEST, LONG_MS, later);
+                assertTrue(later.get() instanceof Failure, "the closed server has answered in round " + round);
+            }
         }
     }
 
