@@ -53,6 +53,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions and requests on one embedded Store, with memory and with RocksDB as storage. */
 class EmbeddedStoreTest {
+    private static final GroupSettings NEVER_TICKS =
+            new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
+
     @TempDir
     Path directory;
 
@@ -295,8 +298,7 @@ class EmbeddedStoreTest {
     void writesCheckFreeSpaceBetweenTicks() {
         AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
         long minUsable = 32_000;
-        GroupSettings neverTicks = new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
-        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), neverTicks, true)
+        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), NEVER_TICKS, true)
                 .withDisk(usable::get, minUsable);
         try (EmbeddedStore embedded = EmbeddedStore.open("memory", directory, settings)) {
             put(embedded, "a", 10);
@@ -353,8 +355,7 @@ class EmbeddedStoreTest {
     @Test
     void fullDiskAllowsLockResolutionAndDeletes() {
         AtomicLong usable = new AtomicLong(Long.MAX_VALUE);
-        GroupSettings neverTicks = new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
-        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), neverTicks, true)
+        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), NEVER_TICKS, true)
                 .withDisk(usable::get, 32_000);
         try (EmbeddedStore embedded = EmbeddedStore.open("memory", directory, settings)) {
             put(embedded, "a", 10);
@@ -409,8 +410,7 @@ class EmbeddedStoreTest {
     /** The key is so long that each attempt makes the Store measure its disk. */
     private void deleteWhileSpaceIsShort(long measurements) {
         AtomicLong left = new AtomicLong();
-        GroupSettings neverTicks = new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
-        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), neverTicks, true)
+        StoreSettings settings = StoreSettings.of(1, List.of(EmbeddedStore.ADDRESS), NEVER_TICKS, true)
                 .withDisk(() -> left.getAndDecrement() > 0 ? 1_000 : 32_000, 32_000);
         String key = "k".repeat(1000);
         try (EmbeddedStore embedded = EmbeddedStore.open("memory", directory, settings)) {

@@ -150,10 +150,7 @@ class AsyncCommitTest {
         useEmbeddedClient();
         long rounds = cluster.store.counters().rounds();
         for (int i = 0; i < 10; i++) {
-            Transaction transaction = client.begin(false);
-            transaction.put(bytes("b" + i), bytes("1"));
-            transaction.put(bytes("y" + i), bytes("1"));
-            assertTrue(transaction.commit().isDone());
+            commitAtOnce("b" + i, "y" + i);
         }
         assertEquals(10, cluster.store.counters().rounds() - rounds);
         cluster.run(100);
