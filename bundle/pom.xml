@@ -82,19 +82,15 @@
                 </filter>
               </filters>
               <relocations>
-                <relocation>
-                  <pattern>org.h2</pattern>
-                  <shadedPattern>org.flotilladb.shaded.h2</shadedPattern>
-                  <excludes>
-                    <!-- Names inside org/h2/util/data.zip. -->
-                    <exclude>org.h2.res.**</exclude>
-                    <!-- What an application's triggers and aggregates implement. -->
-                    <exclude>org.h2.api.Aggregate</exclude>
-                    <exclude>org.h2.api.AggregateFunction</exclude>
-                    <exclude>org.h2.api.Trigger</exclude>
-                    <exclude>org.h2.tools.TriggerAdapter</exclude>
-                  </excludes>
-                </relocation>
+                <!-- The first prefix that matches decides, so the first four keep their names. The plugin would match
+                     a list of excludes as globs against each name in each class, which takes most of a minute. -->
+                <!-- Names inside org/h2/util/data.zip. -->
+                <relocation><pattern>org.h2.res.</pattern><shadedPattern>org.h2.res.</shadedPattern></relocation>
+                <!-- What an application's triggers and aggregates implement, with AggregateFunction. -->
+                <relocation><pattern>org.h2.api.Aggregate</pattern><shadedPattern>org.h2.api.Aggregate</shadedPattern></relocation>
+                <relocation><pattern>org.h2.api.Trigger</pattern><shadedPattern>org.h2.api.Trigger</shadedPattern></relocation>
+                <relocation><pattern>org.h2.tools.TriggerAdapter</pattern><shadedPattern>org.h2.tools.TriggerAdapter</shadedPattern></relocation>
+                <relocation><pattern>org.h2</pattern><shadedPattern>org.flotilladb.shaded.h2</shadedPattern></relocation>
                 <relocation><pattern>io.netty</pattern><shadedPattern>org.flotilladb.shaded.netty</shadedPattern></relocation>
                 <relocation><pattern>com.google.protobuf</pattern><shadedPattern>org.flotilladb.shaded.protobuf</shadedPattern></relocation>
               </relocations>
