@@ -14,7 +14,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * within minutes, so only measurements that follow each other are compared. The command {@code bench --against} uses it.
  */
 public final class ComparisonRunner {
+    static final String HEADER =
+            "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |";
     private static final int ROUNDS = 3;
+
+    /** One round at one database. */
+    interface Round {
+        double perSecond() throws SQLException, InterruptedException;
+    }
 
     private final BenchmarkRunner.Options options;
     private final int againstRows;
@@ -35,14 +42,17 @@ public final class ComparisonRunner {
             LoadRunner one = load(measured, first, options.rows(), options.regions());
             LoadRunner other = load(against, second, againstRows, 1);
             out.println(BenchmarkRunner.machine() + ", " + describeTables() + "\n");
-            out.println(
-                    "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |");
+            out.println(HEADER);
             for (BenchmarkWorkload workload : options.workloads()) {
                 for (int clients : options.clients()) {
                     RegionLeaders.move(first, options.leader());
                     warmUp(one, first, workload, clients);
                     warmUp(other, second, workload, clients);
-                    out.println(compare(one, other, workload, clients));
+                    out.println(compare(
+                            () -> one.run(workload, clients).perSecond(),
+                            () -> other.run(workload, clients).perSecond(),
+                            workload,
+                            clients));
                 }
             }
             BenchmarkSchema.checkSums(first, options.workloads());
@@ -80,13 +90,14 @@ public final class ComparisonRunner {
         }
     }
 
-    private static String compare(LoadRunner one, LoadRunner other, BenchmarkWorkload workload, int clients)
+    /** Returns a line of the table. */
+    static String compare(Round one, Round other, BenchmarkWorkload workload, int clients)
             throws SQLException, InterruptedException {
         double[] first = new double[ROUNDS];
         double[] second = new double[ROUNDS];
         for (int round = 0; round < ROUNDS; round++) {
-            first[round] = one.run(workload, clients).perSecond();
-            second[round] = other.run(workload, clients).perSecond();
+            first[round] = one.perSecond();
+            second[round] = other.perSecond();
         }
         return String.format(
                 Locale.ROOT,

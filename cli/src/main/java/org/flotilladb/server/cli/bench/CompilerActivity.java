@@ -22,7 +22,11 @@ public final class CompilerActivity {
 
     /** @param seconds how long the load has run since the creation of this object */
     public boolean wasQuiet(double seconds) throws SQLException {
-        return compilerMs(connection) - beforeMs < QUIET_SHARE * seconds * 1000;
+        return isQuiet(compilerMs(connection) - beforeMs, seconds);
+    }
+
+    static boolean isQuiet(double compilerMs, double seconds) {
+        return compilerMs < QUIET_SHARE * seconds * 1000;
     }
 
     private static long compilerMs(Connection connection) throws SQLException {

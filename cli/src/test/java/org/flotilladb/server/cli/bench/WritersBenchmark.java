@@ -10,10 +10,8 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.server.node.ProcessStatus;
@@ -27,11 +25,9 @@ public final class WritersBenchmark {
             EnumSet.of(BenchmarkWorkload.POINT_UPDATE, BenchmarkWorkload.TPCB);
     private static final int ROWS = 100_000;
     private static final int BRANCHES = 16;
-    private static final int ROUNDS = 3;
     private static final int MOST_CLIENTS = 16;
     private static final int NODE = 0;
     private static final int OTHER = 1;
-    private static final double QUIET_COMPILER_SHARE = 0.1;
 
     private final List<Process> applications = new ArrayList<>();
     private final double seconds;
@@ -41,7 +37,7 @@ public final class WritersBenchmark {
         this.seconds = seconds;
     }
 
-    public static void main(String[] arguments) throws IOException {
+    public static void main(String[] arguments) throws IOException, SQLException, InterruptedException {
         WritersBenchmark benchmark = new WritersBenchmark(Double.parseDouble(arguments[0]));
         try {
             for (int i = 3; i < arguments.length; i++) {
@@ -64,63 +60,48 @@ public final class WritersBenchmark {
                 .start());
     }
 
-    private void compare(double warmUpSeconds) throws IOException {
+    private void compare(double warmUpSeconds) throws SQLException, InterruptedException {
         ask(applications.subList(0, 1), "load", 0);
         System.out.println(BenchmarkRunner.machine() + ", " + ROWS + " rows\n");
-        System.out.println(
-                "| Workload | Clients | Operations per second | Compared with | Ratio |\n| --- | --- | --- | --- | --- |");
+        System.out.println(ComparisonRunner.HEADER);
         for (BenchmarkWorkload workload : WORKLOADS) {
             for (int clients : new int[] {applications.size(), MOST_CLIENTS}) {
                 warmUp(NODE, workload, clients, warmUpSeconds);
                 warmUp(OTHER, workload, clients, warmUpSeconds);
-                double[][] rates = new double[2][ROUNDS];
-                for (int round = 0; round < ROUNDS; round++) {
-                    rates[NODE][round] = run(NODE, workload, clients);
-                    rates[OTHER][round] = run(OTHER, workload, clients);
-                }
-                Arrays.stream(rates).forEach(Arrays::sort);
-                double ours = rates[NODE][ROUNDS / 2];
-                double theirs = rates[OTHER][ROUNDS / 2];
-                System.out.printf(
-                        Locale.ROOT,
-                        "| %s | %d | %,.0f | %,.0f | %.2f |%n",
-                        workload.label(),
-                        clients,
-                        ours,
-                        theirs,
-                        ours / theirs);
+                System.out.println(ComparisonRunner.compare(
+                        () -> run(NODE, workload, clients), () -> run(OTHER, workload, clients), workload, clients));
             }
         }
         ask(applications.subList(0, 1), "check", 0);
     }
 
-    private void warmUp(int database, BenchmarkWorkload workload, int clients, double maxSeconds) throws IOException {
+    private void warmUp(int database, BenchmarkWorkload workload, int clients, double maxSeconds) {
         for (double spent = 0; spent < maxSeconds; spent += seconds) {
             double beforeMs = compilerMs;
             run(database, workload, clients);
             compilerMs = ask(applications, "compiler", 0);
-            if (compilerMs - beforeMs < QUIET_COMPILER_SHARE * seconds * 1000) {
+            if (CompilerActivity.isQuiet(compilerMs - beforeMs, seconds)) {
                 return;
             }
         }
     }
 
-    private double run(int database, BenchmarkWorkload workload, int clients) throws IOException {
+    private double run(int database, BenchmarkWorkload workload, int clients) {
         return ask(applications, "run " + database + " " + workload, clients);
     }
 
     /** Sends a command to the processes, each with its share of the clients, and returns the sum of their answers. */
-    private static double ask(List<Process> processes, String command, int clients) throws IOException {
+    private static double ask(List<Process> processes, String command, int clients) {
         for (int i = 0; i < processes.size(); i++) {
             new PrintStream(processes.get(i).getOutputStream(), true, StandardCharsets.UTF_8)
                     .println(command + " " + (clients + i) / processes.size());
         }
         double sum = 0;
         for (Process process : processes) {
-            String answer = process.inputReader(StandardCharsets.UTF_8).readLine();
-            if (answer == null) {
-                throw new IOException("an application has ended; its error is above");
-            }
+            String answer = process.inputReader(StandardCharsets.UTF_8)
+                    .lines()
+                    .findFirst()
+                    .orElseThrow(() -> new IllegalStateException("an application has ended; its error is above"));
             sum += Double.parseDouble(answer);
         }
         return sum;
