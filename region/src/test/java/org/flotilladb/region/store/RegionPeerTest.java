@@ -873,6 +873,19 @@ class RegionPeerTest {
         assertGranted(next);
     }
 
+    @Test
+    void waiterWhoseTransactionHasCommittedPassesTheLockToTheNextOne() {
+        serve();
+        lock(200);
+        write(210);
+        List<RegionResponse> late = lock(210);
+        List<RegionResponse> next = lock(220);
+        unlock(200);
+        settle();
+        assertTrue(late.get(0).getLockKeys().getErrors(0).getAborted().contains("has ended"));
+        assertGranted(next);
+    }
+
     static Stream<Named<Event>> releases() {
         return Stream.of(
                 Named.of("an unlock", test -> test.unlock(200)),

@@ -62,9 +62,7 @@ final class LockCommands {
             Pair version = MvccCommands.newest(txn.reader(), key);
             versions.add(version);
             long holder = txn.memoryLocks.holder(key, startTs);
-            // The search for a commit reads all versions since the start of the transaction, so a waiter does not
-            // repeat it.
-            if (hasEnded(key, startTs, command.hasWaitedForLock() ? null : version)) {
+            if (hasEnded(key, startTs, version, command.hasWaitedForLock())) {
                 // The request is late: no client would release the lock.
                 answerLocks(
                         command,
@@ -162,12 +160,16 @@ final class LockCommands {
         return !txn.latches.blocks(key, false)
                 && txn.memoryLocks.holder(key, startTs) == 0
                 && txn.reader().get(KvStore.Family.LOCK, MvccKeys.prefix(key)) == null
-                && !hasEnded(key, startTs, MvccCommands.newest(txn.reader(), key));
+                && !hasEnded(key, startTs, MvccCommands.newest(txn.reader(), key), false);
     }
 
-    /** Whether the transaction was rolled back on the key, or has committed it. Without the newest version, only the former. */
-    private boolean hasEnded(byte[] key, long startTs, Pair newest) {
-        MvccCommands.Outcome outcome = MvccCommands.outcome(txn.reader(), key, startTs, newest);
+    /**
+     * Whether the transaction was rolled back on the key, or has committed it. The search for a commit reads all versions since
+     * the start of the transaction. A waiter has searched on arrival, so it looks at the newest version only.
+     */
+    private boolean hasEnded(byte[] key, long startTs, Pair newest, boolean hasWaited) {
+        boolean searches = !hasWaited || (newest != null && WriteRecord.startTs(newest.value()) == startTs);
+        MvccCommands.Outcome outcome = MvccCommands.outcome(txn.reader(), key, startTs, searches ? newest : null);
         return outcome.committed() || outcome.rolledBack();
     }
 
