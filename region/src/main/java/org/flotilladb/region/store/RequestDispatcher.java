@@ -175,7 +175,8 @@ final class RequestDispatcher {
             peer.handle(
                     new PendingCommand(request, response -> loop.respond(() -> answer.accept(response)), arrivedNs));
             regions.executed(peer);
-            if (!rounds.isNeededAfter(request)) {
+            rounds.finishCommand(request);
+            if (!rounds.isNeeded()) {
                 loop.omitRound();
             }
         });

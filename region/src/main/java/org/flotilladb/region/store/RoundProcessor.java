@@ -75,12 +75,16 @@ final class RoundProcessor {
         return now;
     }
 
-    /** Answers the commits without a log entry. Returns false if a command has left nothing else to do, as a lock does. */
-    boolean isNeededAfter(RegionRequest command) {
+    /** Counts a command, and answers the commits without a log entry. */
+    void finishCommand(RegionRequest command) {
         if (command.hasLockKeys()) {
             syncer.countLockRequest();
         }
         regions.answerUnlogged();
+    }
+
+    /** Whether a group waits for a round. A lock leaves none waiting. */
+    boolean isNeeded() {
         return !touched.isEmpty();
     }
 

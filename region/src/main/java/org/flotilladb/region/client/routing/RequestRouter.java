@@ -2,7 +2,6 @@ package org.flotilladb.region.client.routing;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
@@ -17,16 +16,14 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.routing.RegionCache.Route;
+import org.flotilladb.region.runtime.LocalCall;
 import org.flotilladb.region.runtime.LocalNode;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends requests to the leader of a Region. It follows leader changes, waits for elections, and repeats requests
  * without a response. All requests are idempotent. Thread-safe.
  */
 public final class RequestRouter {
-    private static final Logger LOG = LoggerFactory.getLogger(RequestRouter.class);
     private static final int FORGET_AFTER_FAILURES = 3;
     /** After this many rounds through the peers of a Region without a leader, the first pause doubles. */
     private static final int ROUNDS_BETWEEN_DOUBLINGS = 8;
@@ -145,7 +142,11 @@ public final class RequestRouter {
                     .setPeerId(target.getId());
             request.setContext(context);
             if (onlyStore != null) {
-                executeDirectly(onlyStore);
+                LocalCall.<RegionResponse>run(
+                        address,
+                        answer -> onlyStore.execute(request.build(), answer),
+                        this::onResponse,
+                        this::onFailure);
                 return;
             }
             environment
@@ -155,24 +156,6 @@ public final class RequestRouter {
                             Envelope.newBuilder().setRegionRequest(request).build(),
                             requestTimeoutMs,
                             this);
-        }
-
-        private void executeDirectly(LocalNode store) {
-            // A Store that throws may have responded already, or may respond while it stops.
-            AtomicBoolean hasEnded = new AtomicBoolean();
-            try {
-                store.execute(request.build(), response -> {
-                    if (!hasEnded.getAndSet(true)) {
-                        onResponse(response);
-                    }
-                });
-            } catch (RuntimeException e) {
-                LOG.error("The Store failed to process a request", e);
-                if (!hasEnded.getAndSet(true)) {
-                    onFailure(new MessageTransport.Failure(
-                            MessageTransport.Failure.Kind.LOST, "the Store failed to process the request: " + e));
-                }
-            }
         }
 
         @Override

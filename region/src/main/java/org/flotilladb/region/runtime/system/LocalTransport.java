@@ -1,10 +1,10 @@
 package org.flotilladb.region.runtime.system;
 
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.region.runtime.LocalCall;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,14 +51,11 @@ public final class LocalTransport implements MessageTransport {
     public void request(String address, Envelope request, long timeoutMs, ResponseHandler handler) {
         MessageHandler node = nodes.get(address);
         if (node != null) {
-            SingleResponse response = new SingleResponse(handler);
-            try {
-                node.onRequest(request, response::onResponse);
-            } catch (RuntimeException e) {
-                LOG.error("Node {} failed to process a request", address, e);
-                response.onFailure(
-                        new Failure(Failure.Kind.LOST, "node " + address + " failed to process the request: " + e));
-            }
+            LocalCall.<Envelope>run(
+                    address,
+                    answer -> node.onRequest(request, answer::accept),
+                    handler::onResponse,
+                    handler::onFailure);
         } else if (remote != null) {
             remote.request(address, request, timeoutMs, handler);
         } else {
@@ -70,34 +67,6 @@ public final class LocalTransport implements MessageTransport {
     public void close() {
         if (remote != null) {
             remote.close();
-        }
-    }
-
-    /**
-     * Delivers only the first response: a node that throws an exception may have responded already, or may respond
-     * while it stops.
-     */
-    private static final class SingleResponse implements ResponseHandler {
-        private final AtomicReference<ResponseHandler> pending;
-
-        SingleResponse(ResponseHandler handler) {
-            pending = new AtomicReference<>(handler);
-        }
-
-        @Override
-        public void onResponse(Envelope response) {
-            ResponseHandler handler = pending.getAndSet(null);
-            if (handler != null) {
-                handler.onResponse(response);
-            }
-        }
-
-        @Override
-        public void onFailure(Failure failure) {
-            ResponseHandler handler = pending.getAndSet(null);
-            if (handler != null) {
-                handler.onFailure(failure);
-            }
         }
     }
 }
