@@ -1,5 +1,7 @@
 package org.flotilladb.driver;
 
+import org.slf4j.LoggerFactory;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Properties;
 import org.flotilladb.engine.backup.BackupListener;
@@ -39,6 +41,24 @@ public final class DatabaseRestores {
     /** Removes what an interrupted restore has written. Returns false if there is no such restore. */
     public static boolean discard(String url, Properties properties) throws SQLException {
         return onTarget(JdbcUrl.parse(url, properties), StoredBackups::discardRestore);
+    }
+
+    static boolean fillsNewDatabase(JdbcUrl url) {
+        return !url.text(UrlSetting.RESTORE_FROM).isEmpty() && !url.flag(UrlSetting.IFEXISTS);
+    }
+
+    /** Restores a database that does not exist from RESTORE_FROM. Returns a warning if there is no backup, otherwise null. */
+    static String fill(JdbcUrl url, KeySpace keySpace, String name) throws SQLException {
+        Path source = StoredBackups.path(url.text(UrlSetting.RESTORE_FROM));
+        RestoreTarget target =
+                new RestoreTarget(keySpace, name, ConnectionSecurity.user(url), url.text(UrlSetting.PASSWORD), false);
+        if (StoredBackups.restoreIfMissing(source, target)) {
+            return null;
+        }
+        String warning = "The database " + name + " is new and empty, because there is no backup in " + source + ".";
+        // A connection pool discards the warnings of its connections.
+        LoggerFactory.getLogger(DatabaseRestores.class).warn("{}", warning);
+        return warning;
     }
 
     private static <T> T onTarget(JdbcUrl url, Work<T> work) throws SQLException {

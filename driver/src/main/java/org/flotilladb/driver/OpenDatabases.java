@@ -1,5 +1,7 @@
 package org.flotilladb.driver;
 
+import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.engine.backup.BackupSchedules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -60,6 +62,9 @@ final class OpenDatabases {
         private KeySpace keySpace;
 
         private SqlDatabase database;
+        /** Null unless the key space belongs to this database. A node follows the schedules itself. */
+        private BackupSchedules backups;
+
         private long closeDelaySeconds;
         /** Whether the database closes with its last connection whatever its delay, because the driver was deregistered. */
         private volatile boolean endsUnused;
@@ -141,7 +146,7 @@ final class OpenDatabases {
             if (keySpace(key) instanceof RegionKeySpace shared && !shared.isOfThisProcess()) {
                 ClusterKeySpaces.awaitMajority(shared, loginTimeoutSeconds);
             }
-            String olderDatabasesWarning = null;
+            String openingWarning = null;
             SqlSession session;
             KeySpace keySpace;
             synchronized (open) {
@@ -153,7 +158,7 @@ final class OpenDatabases {
                     open.closeDelaySeconds = url.kind() == JdbcUrl.Kind.NODE ? -1 : 0;
                     open.opener = Thread.currentThread();
                     try {
-                        olderDatabasesWarning = open(open, url, loginTimeoutSeconds);
+                        openingWarning = open(open, url, loginTimeoutSeconds);
                     } finally {
                         open.opener = null;
                     }
@@ -169,7 +174,7 @@ final class OpenDatabases {
                 }
             }
             connected = true;
-            String warning = Stream.of(keySpace.warning(), olderDatabasesWarning)
+            String warning = Stream.of(keySpace.warning(), openingWarning)
                     .filter(Objects::nonNull)
                     .collect(Collectors.joining(" "));
             return new FlotillaConnection(
@@ -278,7 +283,7 @@ final class OpenDatabases {
         }
     }
 
-    /** Opens the database. Returns a warning about older databases, or null. */
+    /** Opens the database. Returns a warning if it may not be the one that the user wants, or null. */
     private static String open(Open open, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         final long transactionBytes = transactionBytes(url);
         if (url.kind() == JdbcUrl.Kind.MEMORY || url.kind() == JdbcUrl.Kind.FILE) {
@@ -294,13 +299,14 @@ final class OpenDatabases {
                 regions.takeSequenceBlocks();
             }
         }
-        String olderDatabasesWarning;
+        String openingWarning;
         try {
             // A key space in memory has only one database.
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
-            olderDatabasesWarning = olderDatabasesWarning(url, name, names);
-            SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
+            boolean restores = !names.contains(name) && DatabaseRestores.fillsNewDatabase(url);
+            openingWarning = restores ? DatabaseRestores.fill(url, keySpace, name) : olderDatabasesWarning(url, name, names);
+                        SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
             try {
                 createMainIfMissing(keySpace, url, names);
                 open.database = database;
@@ -310,6 +316,7 @@ final class OpenDatabases {
                 }
             }
             database.keepStatistics();
+            open.backups = keySpace.isOfThisProcess() ? StoredBackups.followSchedules(() -> keySpace) : null;
         } finally {
             if (open.database == null) {
                 keySpace.close();
@@ -318,7 +325,7 @@ final class OpenDatabases {
         synchronized (OPEN) {
             open.keySpace = keySpace;
         }
-        return olderDatabasesWarning;
+        return openingWarning;
     }
 
     /**
@@ -483,7 +490,7 @@ final class OpenDatabases {
         }
         open.database = null;
         if (database != null) {
-            try {
+            try (BackupSchedules backups = open.backups) {
                 database.close();
             } finally {
                 keySpace.close();

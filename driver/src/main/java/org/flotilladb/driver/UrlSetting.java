@@ -20,6 +20,11 @@ enum UrlSetting {
             "SQL that each new connection runs first. In a URL, `\\;` separates statements (`\\&` in the other"
                     + " form)"),
     IFEXISTS(Scope.DATABASE, Type.FLAG, "FALSE", "Do not create a missing database"),
+    RESTORE_FROM(
+            Scope.RESTORE,
+            Type.TEXT,
+            "",
+            "Directory whose newest [backup](backup.md#restore-at-the-start) fills the database if it does not exist yet"),
     NODES(
             Scope.EMBEDDED,
             Type.NUMBER,
@@ -187,6 +192,8 @@ enum UrlSetting {
         /** The time at which the database closes. */
         OPEN,
         EMBEDDED("mem:", "file:"),
+        /** The content of a new database. */
+        RESTORE("file:", "node:"),
         /** The node itself. Connections to a running node must have the same values or omit them. */
         NODE("node:"),
         /** A connection through a node in this process. */

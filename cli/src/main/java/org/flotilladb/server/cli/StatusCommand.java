@@ -25,6 +25,13 @@ import picocli.CommandLine.Parameters;
         })
 final class StatusCommand implements Callable<Integer> {
 
+    private static final String NODES = "SELECT * FROM FLOTILLA_STATUS()";
+    private static final String BACKUPS = """
+             UNION ALL SELECT 'database ' || B.DATABASE_NAME, N.NAME, CASE N.POSITION WHEN 1 THEN B.SCHEDULE
+                WHEN 2 THEN CAST(B.AGE_SECONDS AS VARCHAR) ELSE B.STATE || ' ' || B.MESSAGE END
+            FROM FLOTILLA_BACKUP_STATUS() B,
+                (VALUES (1, 'backup_schedule'), (2, 'backup_age_seconds'), (3, 'backup_result')) N(POSITION, NAME)""";
+
     @Parameters(paramLabel = "URL", description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster.")
     private String url;
 
@@ -56,11 +63,11 @@ final class StatusCommand implements Callable<Integer> {
         try (Connection connection = connections.openCluster("status", url);
                 Statement statement =
                         connection.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_READ_ONLY);
-                ResultSet rows = statement.executeQuery("SELECT * FROM FLOTILLA_STATUS()")) {
+                ResultSet rows = statement.executeQuery(NODES + (isAdministrator(connection) ? BACKUPS : ""))) {
             RowPrinter printer = TerminalDetection.isInteractive() ? RowPrinter.TABLE : RowPrinter.TABS;
             printer.print(rows, System.out);
             rows.beforeFirst();
-            printMissingNodes(rows);
+            printWarnings(rows);
         } catch (NoMajorityException e) {
             e.print(System.out);
             throw e;
@@ -68,13 +75,25 @@ final class StatusCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** In the table, the row of a missing node is easy to overlook. Programs read standard output only. */
-    private static void printMissingNodes(ResultSet rows) throws SQLException {
+    private static boolean isAdministrator(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet user = statement.executeQuery(
+                        "SELECT IS_ADMIN FROM INFORMATION_SCHEMA.USERS WHERE UPPER(USER_NAME) = UPPER(CURRENT_USER)")) {
+            return user.next() && user.getBoolean(1);
+        }
+    }
+
+    /** In the table, the row of a missing node or a failed backup is easy to overlook. Programs read standard output only. */
+    private static void printWarnings(ResultSet rows) throws SQLException {
         while (rows.next()) {
             if ("unreachable".equals(rows.getString("NAME"))) {
                 System.err.println("Warning: no answer from the node at " + rows.getString("NODE") + " ("
                         + ErrorFormatter.oneLine(rows.getString("STATUS_VALUE"))
                         + "). The cluster continues without it: start this node again.");
+            } else if ("backup_result".equals(rows.getString("NAME"))
+                    && rows.getString("STATUS_VALUE").startsWith("FAILED")) {
+                System.err.println("Warning: the last scheduled backup of the " + rows.getString("NODE")
+                        + " has failed. The row backup_result has the cause.");
             }
         }
     }

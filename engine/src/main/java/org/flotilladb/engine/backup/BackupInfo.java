@@ -12,7 +12,7 @@ import java.util.Locale;
  * @param changedKeys the number of keys and deletions in this file
  */
 public record BackupInfo(
-        Path file, String database, Instant time, boolean isIncremental, long keys, long changedKeys, long sizeBytes) {
+        Path file, String database, Instant time, boolean isIncremental, boolean isEncrypted, long keys, long changedKeys, long sizeBytes) {
 
     /** Returns the kind, the database, the time and the sizes for a message. */
     public String summary() {
@@ -25,7 +25,7 @@ public record BackupInfo(
                 Instant.ofEpochSecond(time.getEpochSecond()),
                 keys,
                 changes,
-                size(sizeBytes));
+                size(sizeBytes) + (isEncrypted ? ", encrypted" : ""));
     }
 
     /** Returns a size such as "1.5 MB". */

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -50,6 +51,9 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
+            new Function("FLOTILLA_SCHEDULE_BACKUP", ScheduleFunctions.class, "schedule"),
+            new Function("FLOTILLA_UNSCHEDULE_BACKUP", ScheduleFunctions.class, "unschedule"),
+            new Function("FLOTILLA_BACKUP_STATUS", ScheduleFunctions.class, "status"),
             new Function("FLOTILLA_DROP_DATABASE", AdminFunctions.class, "dropDatabase"),
             new Function("FLOTILLA_SPLIT_REGION", AdminFunctions.class, "splitRegion"),
             new Function("FLOTILLA_TRANSFER_LEADER", AdminFunctions.class, "transferLeader"),

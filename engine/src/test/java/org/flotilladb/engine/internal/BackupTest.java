@@ -77,7 +77,11 @@ class BackupTest {
     }
 
     private BackupInfo backup() throws SQLException {
-        return backup(new BackupListener() {
+        return backup(noting());
+    }
+
+    private BackupListener noting() {
+        return new BackupListener() {
             @Override
             public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {}
 
@@ -85,7 +89,7 @@ class BackupTest {
             public void note(String message) {
                 notes.add(message);
             }
-        });
+        };
     }
 
     private BackupInfo backup(BackupListener listener) throws SQLException {
@@ -268,7 +272,7 @@ class BackupTest {
     }
 
     @Test
-    void schemaChangeContinuesInARestoredDatabaseWithAnotherNumber() throws Exception {
+    void restoreUndoesAnUnfinishedSchemaChangeAndNamesIt() throws Exception {
         run(
                 session,
                 "ALTER TABLE T ADD COLUMN PAD VARCHAR",
@@ -286,10 +290,14 @@ class BackupTest {
         run(session, "ALTER TABLE T ADD COLUMN TWICE INT USING 2 * ID");
         SqlDatabases.open(target.cluster.process(), "first", Map.of()).close();
 
-        SqlSession copy = restored();
+        restore(folder, noting());
+        assertTrue(notes.get(0).endsWith("is undone: ALTER TABLE T ADD COLUMN TWICE INT USING 2 * ID"), notes.get(0));
+        SqlSession copy = target.session();
         // This statement waits for the job.
         run(copy, "ALTER TABLE T ALTER COLUMN PAD SET DEFAULT ''");
-        check(copy, "SELECT COUNT(*), MIN(TWICE), MAX(TWICE) FROM T", "299,4,600");
+        check(copy, "SELECT COUNT(*) FROM T", "299");
+        assertEquals("42S22", fails(copy, "SELECT TWICE FROM T").getSQLState());
+        check(copy, "SELECT STATE FROM FLOTILLA.JOBS", "CANCELLED");
         check(copy, FINDINGS, "");
     }
 

@@ -102,14 +102,7 @@ final class ApplicationNode implements EmbeddedNode {
         awaitCluster(clients.connect(addresses(), startTimeoutMs), startTimeoutMs);
         TransactionClient client = clients.connect(addresses(), operationTimeoutMs);
         client.named(ClusterKeySpaces.thisProcess());
-        return new RegionKeySpace(
-                client,
-                node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
-                () -> ClusterKeySpaces.status(
-                        clients.transport(), node.nodes().stream().sorted().toList(), host -> true),
-                this::closed,
-                () -> null,
-                () -> {});
+        return clients.keySpace(client, this::closed);
     }
 
     private List<String> addresses() {

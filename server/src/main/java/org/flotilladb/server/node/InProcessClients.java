@@ -1,5 +1,10 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import java.util.function.Supplier;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeySpace;
 import java.util.List;
 import org.flotilladb.driver.keyspace.ClientScheduler;
 import org.flotilladb.region.client.TransactionClient;
@@ -16,6 +21,7 @@ import org.flotilladb.region.runtime.system.ThreadScheduler;
  * node. Safe for use by many threads.
  */
 final class InProcessClients implements AutoCloseable {
+    private final ServerNode node;
     private final String address;
     private final ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
     private final LocalTransport transport;
@@ -23,6 +29,7 @@ final class InProcessClients implements AutoCloseable {
 
     /** @param address of the node */
     InProcessClients(ServerNode node, String address) {
+        this.node = node;
         this.address = address;
         transport = new LocalTransport(new RelayingTransport(node.clientTransport(), new SystemClock()));
         transport.register(address, node.requests());
@@ -39,6 +46,17 @@ final class InProcessClients implements AutoCloseable {
         return new TransactionClient(
                 new ClientSettings(addresses, operationTimeoutMs, usual.requestTimeoutMs(), usual.lockTtlMs()),
                 environment);
+    }
+
+    /** @param failure returns why the node has stopped, or null */
+    KeySpace keySpace(TransactionClient client, Supplier<RuntimeException> failure) {
+        return new RegionKeySpace(
+                client,
+                node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
+                () -> ClusterKeySpaces.status(transport, node.nodes().stream().sorted().toList(), host -> true),
+                failure,
+                () -> null,
+                () -> {});
     }
 
     LocalTransport transport() {

@@ -267,6 +267,7 @@ public final class ServerNode implements AutoCloseable {
             departure = new NodeDeparture(store, missing, options.ephemeral());
             probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
             probes.started(store, departure, keep(new LoginKeySpace(this, own, peers)));
+            keep(new NodeBackups(this, own, peers));
             started = true;
         } catch (BindException e) {
             throw cannotListen(wanted.listen(), e);

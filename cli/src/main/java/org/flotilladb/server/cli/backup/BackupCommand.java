@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.backup;
 
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;
@@ -19,7 +21,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "A directory receives another file each time, which contains only the changes since the last one.",
-            "A name with an extension, such as shop.backup, is one file with a full backup."
+            "A name with an extension, such as shop.backup, is one file with a full backup.",
+"With FLOTILLA_BACKUP_PASSPHRASE in the environment, the backup is encrypted."
         })
 public final class BackupCommand implements Callable<Integer> {
     @Parameters(
@@ -52,6 +55,19 @@ public final class BackupCommand implements Callable<Integer> {
             info = connection.unwrap(DatabaseBackups.class).take(target, full, threadCount, bar);
         }
         System.out.println("Wrote " + info.file() + ": " + info.summary() + ".");
+        if (!NodeAddresses.isUrl(url)) {
+            printOtherDatabases(info.database());
+        }
         return 0;
+    }
+
+    private void printOtherDatabases(String saved) throws SQLException {
+        for (String name : connections.databases("backup", url)) {
+            if (!name.equals(saved)) {
+                System.err.println("Warning: this backup does not contain the database " + ErrorFormatter.oneLine(name)
+                        + ". Save it into another directory, with the URL " + NodeAddresses.url("backup", url) + "/"
+                        + ErrorFormatter.oneLine(name));
+            }
+        }
     }
 }

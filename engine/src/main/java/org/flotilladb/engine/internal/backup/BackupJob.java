@@ -1,5 +1,9 @@
 package org.flotilladb.engine.internal.backup;
 
+import java.util.function.LongSupplier;
+import org.flotilladb.engine.internal.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.backup.file.Seal;
+import org.flotilladb.engine.internal.backup.file.Passphrase;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,28 +34,42 @@ final class BackupJob {
     private static final int STEP_KEYS = 2048;
     private static final long STEP_BYTES = 1 << 20;
 
-    private final FlotillaDatabase database;
-    private final DatabaseJobs jobs;
+    private final BackupSource database;
     private final long estimatedKeys;
     private final BackupListener listener;
     private OwnedJob job;
 
-    BackupJob(FlotillaDatabase database, String user, long estimatedKeys, BackupListener listener) {
+    /** What a backup may build on. */
+    private enum Kind {
+        INCREMENTAL,
+        FULL,
+        /** A full backup, after which older files of the directory are deleted. */
+        SCHEDULED
+    }
+
+    BackupJob(BackupSource database, long estimatedKeys, BackupListener listener) {
         this.database = database;
-        this.jobs = database.jobs().of(user);
         this.estimatedKeys = estimatedKeys;
         this.listener = listener;
     }
 
-    BackupInfo run(String target, boolean full, int threads) throws SQLException {
-        Path path = path(target);
+    /** Writes a full backup. The caller ends the job. */
+    BackupInfo runScheduled(OwnedJob owned, Path directory, long timeMs, int threads) throws SQLException {
+        job = owned;
+        try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
+            return BackupErrors.converted(directory, () -> write(directory, true, Kind.SCHEDULED, () -> timeMs, workers));
+        }
+    }
+
+    BackupInfo run(String user, String target, boolean full, int threads) throws SQLException {
+        Path path = BackupPaths.absolute(target);
         boolean isDirectory = isDirectory(target, path);
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
             String failure = "The backup has ended with an unexpected error.";
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
-                    job = takeJob("to " + path);
-                    return write(path, isDirectory, full, workers);
+                    job = takeJob(database.jobs().of(user), "to " + path);
+                    return write(path, isDirectory, full ? Kind.FULL : Kind.INCREMENTAL, System::currentTimeMillis, workers);
                 });
                 failure = null;
                 return info;
@@ -67,18 +85,6 @@ final class BackupJob {
         }
     }
 
-    private static Path path(String target) throws SQLException {
-        if (target == null || target.isBlank()) {
-            throw SqlErrorConverter.invalid("The target of the backup is empty: name a directory or a file.");
-        }
-        try {
-            String expanded = target.startsWith("~/") ? System.getProperty("user.home") + target.substring(1) : target;
-            return Path.of(expanded).toAbsolutePath().normalize();
-        } catch (InvalidPathException e) {
-            throw SqlErrorConverter.invalid("The target of the backup is no valid path: " + e.getReason() + ".");
-        }
-    }
-
     private static boolean isDirectory(String target, Path path) {
         if (Files.exists(path)) {
             return Files.isDirectory(path);
@@ -89,7 +95,7 @@ final class BackupJob {
     }
 
     /** The versions that an interrupted backup has read may be gone, so its job starts again at a new timestamp. */
-    private OwnedJob takeJob(String description) {
+    private OwnedJob takeJob(DatabaseJobs jobs, String description) {
         if (database.jobs().unfinished(JobKind.BACKUP).stream()
                 .anyMatch(other -> other.description().equals(description))) {
             listener.note(
@@ -112,16 +118,24 @@ final class BackupJob {
         }
     }
 
-    private BackupInfo write(Path path, boolean isDirectory, boolean full, WorkerThreads workers) throws IOException {
+    private BackupInfo write(Path path, boolean isDirectory, Kind kind, LongSupplier timeMs, WorkerThreads workers) throws IOException {
+        Passphrase passphrase = Passphrase.ofProcess();
         try (PendingBackup pending = new PendingBackup(path, isDirectory)) {
             Path previous = pending.claim();
+            BackupFile readable = previous == null ? null : BackupDirectory.newestReadable(path);
+            if (readable != null && kind != Kind.FULL) {
+                checkSameDatabase(readable, kind);
+            }
+            Seal seal = passphrase.sealAfter(readable);
+            WriterFactory writers = parent -> new BackupWriter(
+                    pending.path(), database.name(), timeMs.getAsLong(), parent, passphrase, seal, workers);
             BackupFile.Header header;
             try {
-                header =
-                        write(pending.path(), full || previous == null ? BackupChain.EMPTY : parent(previous), workers);
+                boolean hasParent = kind == Kind.INCREMENTAL && previous != null;
+                header = write(writers, hasParent ? parent(previous, seal != null) : BackupChain.EMPTY);
             } catch (DamagedBackupException e) {
                 listener.note(e.getMessage() + " Therefore this backup is a full one.");
-                header = write(pending.path(), BackupChain.EMPTY, workers);
+                header = write(writers, BackupChain.EMPTY);
             }
             // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
             job.save(new byte[0]);
@@ -129,12 +143,20 @@ final class BackupJob {
         }
     }
 
-    private BackupChain parent(Path previous) throws IOException {
-        BackupChain chain = BackupChain.endingWith(previous);
-        String other = chain.newest().header().database();
+    private void checkSameDatabase(BackupFile previous, Kind kind) {
+        String other = previous.header().database();
         if (!other.equals(database.name())) {
-            throw BackupErrors.refused("The directory " + previous.getParent() + " has the backups of the database "
-                    + other + ", not of " + database.name() + ": choose another directory, or take a full backup.");
+            throw BackupErrors.refused("The directory " + previous.path().getParent() + " has the backups of the database "
+                    + other + ", not of " + database.name() + ": choose another directory"
+                    + (kind == Kind.SCHEDULED ? "." : ", or take a full backup."));
+        }
+    }
+
+    private BackupChain parent(Path previous, boolean encrypts) throws IOException {
+        BackupChain chain = BackupChain.endingWith(previous);
+        if (encrypts && !chain.newest().info().isEncrypted()) {
+            listener.note("The earlier backups are not encrypted. Therefore this backup is a full one.");
+            return BackupChain.EMPTY;
         }
         if (chain.files().size() < BackupChain.MAX_FILES) {
             return chain;
@@ -144,11 +166,14 @@ final class BackupJob {
         return BackupChain.EMPTY;
     }
 
-    private BackupFile.Header write(Path file, BackupChain parent, WorkerThreads workers) throws IOException {
+    private interface WriterFactory {
+        BackupWriter open(BackupChain parent) throws IOException;
+    }
+
+    private BackupFile.Header write(WriterFactory writers, BackupChain parent) throws IOException {
         return database.transactions().read(reader -> {
             reader.start();
-            try (BackupWriter writer =
-                    new BackupWriter(file, database.name(), System.currentTimeMillis(), parent, workers)) {
+            try (BackupWriter writer = writers.open(parent)) {
                 copy(new DatabaseSnapshot(reader, database.id()), writer);
                 return writer.header();
             }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
+import org.flotilladb.engine.internal.backup.file.Passphrase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -18,9 +19,11 @@ public final class BackupRestore implements VerifiedBackup {
     private static final int LARGE_VALUE_BYTES = 1 << 16;
 
     private final BackupChain chain;
+    private final Passphrase passphrase;
     private final CatalogSummary catalog;
 
-    private BackupRestore(BackupChain chain, CatalogSummary catalog) {
+    private BackupRestore(BackupChain chain, Passphrase passphrase, CatalogSummary catalog) {
+this.passphrase = passphrase;
         this.chain = chain;
         this.catalog = catalog;
     }
@@ -29,8 +32,9 @@ public final class BackupRestore implements VerifiedBackup {
     public static BackupRestore verify(Path file, BackupListener listener) throws IOException {
         BackupChain chain = BackupChain.endingWith(file);
         byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
+        Passphrase passphrase = chain.newest().info().isEncrypted() ? Passphrase.ofProcess() : Passphrase.NONE;
         CatalogSummary catalog = new CatalogSummary();
-        try (ChainReader keys = new ChainReader(chain)) {
+        try (ChainReader keys = new ChainReader(chain, passphrase)) {
             while (keys.next()) {
                 if (PortableKeys.startsWith(keys.key(), catalogRows)) {
                     catalog.add(keys.value());
@@ -41,7 +45,7 @@ public final class BackupRestore implements VerifiedBackup {
                 }
             }
         }
-        return new BackupRestore(chain, catalog);
+        return new BackupRestore(chain, passphrase, catalog);
     }
 
     @Override
@@ -51,11 +55,17 @@ public final class BackupRestore implements VerifiedBackup {
 
     @Override
     public void restore(RestoreTarget target, int threads, BackupListener listener) throws SQLException {
+        restore(target, threads, listener, false);
+    }
+
+    /** @param replacesOriginal whether the new database takes the place of the one that was backed up, instead of being a copy */
+    void restore(RestoreTarget target, int threads, BackupListener listener, boolean replacesOriginal) throws SQLException {
+        RestoredValues values = new RestoredValues(replacesOriginal && info().database().equals(target.database()));
         BackupErrors.converted(chain.newest().path(), () -> {
             checkAdministrator(target);
             StagedDatabase staged = StagedDatabase.begin(target);
             try {
-                load(staged, threads, listener);
+                load(staged, values, threads, listener);
                 staged.publish();
             } catch (IOException | RuntimeException e) {
                 discard(staged, e);
@@ -63,6 +73,7 @@ public final class BackupRestore implements VerifiedBackup {
             }
             return null;
         });
+        values.notes().forEach(listener::note);
     }
 
     private void checkAdministrator(RestoreTarget target) {
@@ -73,13 +84,14 @@ public final class BackupRestore implements VerifiedBackup {
         }
     }
 
-    private void load(StagedDatabase staged, int threads, BackupListener listener) throws IOException {
+    private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener) throws IOException {
         long totalKeys = chain.newest().trailer().keys();
-        try (ChainReader keys = new ChainReader(chain);
+        try (ChainReader keys = new ChainReader(chain, passphrase);
                 BatchLoader loader = new BatchLoader(staged, threads)) {
             listener.progress("Restoring", 0, totalKeys, 0);
             while (keys.next()) {
-                if (loader.add(keys.key(), keys.value())) {
+                byte[] value = values.of(keys.key(), keys.value());
+if (value != null && loader.add(keys.key(), value)) {
                     listener.progress("Restoring", keys.keys(), totalKeys, keys.sizeBytes());
                 }
             }

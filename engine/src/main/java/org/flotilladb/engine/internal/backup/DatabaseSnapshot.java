@@ -84,7 +84,7 @@ final class DatabaseSnapshot implements KeyCursor {
 
     private boolean describesProcess(byte[] stored, byte[] value) {
         if (startsWith(stored, jobs)) {
-            // Schema changes and imports have checkpoints that fit the rows, so they can continue after a restore.
+            // After a restore, an import continues at its checkpoint, and a schema change removes the keys that it names.
             JobRecord job = JobRecord.of(value);
             return job != null && !job.hasEnded() && (job.is(JobKind.BACKUP) || job.is(JobKind.STATISTICS));
         }

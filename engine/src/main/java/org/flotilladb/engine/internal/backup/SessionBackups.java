@@ -28,7 +28,8 @@ public final class SessionBackups implements DatabaseBackups {
 
     @Override
     public BackupInfo take(String target, boolean full, int threads, BackupListener listener) throws SQLException {
-        BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(target, full, threads);
+        String user = session.execute(null, h2 -> local(h2).getUser().getName());
+BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user, target, full, threads);
         return session.execute(null, h2 -> checkUsable(info, local(h2)));
     }
 
@@ -55,7 +56,7 @@ public final class SessionBackups implements DatabaseBackups {
                 message.append(note).append(' ');
             }
         };
-        BackupInfo info = checkUsable(job(local, listener).run(target, full, DEFAULT_THREADS), local);
+        BackupInfo info = checkUsable(job(local, listener).run(local.getUser().getName(), target, full, DEFAULT_THREADS), local);
         return message + "Wrote " + info.file() + ": " + info.summary() + ".";
     }
 
@@ -71,7 +72,7 @@ public final class SessionBackups implements DatabaseBackups {
                 .getSQLException();
     }
 
-    private static SessionLocal local(Connection h2) throws SQLException {
+    static SessionLocal local(Connection h2) throws SQLException {
         return (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
     }
 
@@ -79,7 +80,7 @@ public final class SessionBackups implements DatabaseBackups {
         try {
             local.getUser().checkAdmin();
             FlotillaDatabase database = CatalogMirror.of(local).owner();
-            return new BackupJob(database, local.getUser().getName(), estimateKeys(local), listener);
+            return new BackupJob(new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()), estimateKeys(local), listener);
         } catch (DbException e) {
             throw e.getSQLException();
         }

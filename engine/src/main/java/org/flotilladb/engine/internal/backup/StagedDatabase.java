@@ -157,7 +157,7 @@ public final class StagedDatabase {
     }
 
     /** Also outlasts an election, and the locks of a killed restore. */
-    private static long commit(RestoreTarget target, AutonomousTransactions.Work work) {
+    static long commit(RestoreTarget target, AutonomousTransactions.Work work) {
         return ConflictBackoff.repeat(
                 MAX_ATTEMPTS, IS_TEMPORARY, () -> new AutonomousTransactions(target.keySpace()).run(work));
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import java.util.SortedMap;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,10 @@ public final class DatabaseDirectory {
 
     /** The names of all databases, the oldest first. */
     public List<String> names() {
+        return new ArrayList<>(namesByNumber().values());
+    }
+
+    public SortedMap<Long, String> namesByNumber() {
         byte[] prefix = CatalogKeys.databaseNames();
         return transactions.read(reader -> {
             TreeMap<Long, String> names = new TreeMap<>();
@@ -40,7 +45,7 @@ public final class DatabaseDirectory {
                 String name = new String(key, prefix.length, key.length - prefix.length, StandardCharsets.UTF_8);
                 names.put(StoredNumber.of(cursor.value()), name);
             }
-            return new ArrayList<>(names.values());
+            return names;
         });
     }
 

@@ -48,6 +48,11 @@ public final class CatalogKeys {
                 .toBytes();
     }
 
+    /** The key of the lease of the process that fills a new database with this name from a backup. */
+    public static byte[] restoreLease(String name) {
+        return meta(0, 'l').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
+    }
+
     /** The key of the setting that allows Java code and files in the SQL of a protected cluster. */
     public static byte[] allowsJava() {
         return new KeyBytes().add(META).add(0).add('j').toBytes();
@@ -156,6 +161,16 @@ public final class CatalogKeys {
     /** The key of the lease that lets one process analyze tables. */
     public static byte[] statisticsLease(long database) {
         return meta(database, 'b').add('a').toBytes();
+    }
+
+    /** The key of the schedule for backups. */
+    public static byte[] backupSchedule(long database) {
+        return meta(database, 'e').toBytes();
+    }
+
+    /** The key of the outcome of the last scheduled backup. It is among the leases, because it does not belong into a backup. */
+    public static byte[] backupScheduleState(long database) {
+        return meta(database, 'b').add('e').toBytes();
     }
 
     /** The common prefix of the records of all jobs. */

@@ -58,7 +58,7 @@ public record JobRecord(
         return new JobRecord(id, kind, description, user, startedMs, state, owner, endedMs, error, next);
     }
 
-    JobRecord cancelling() {
+    public JobRecord cancelling() {
         return new JobRecord(id, kind, description, user, startedMs, State.CANCELLING, owner, 0, error, checkpoint);
     }
 
@@ -67,7 +67,7 @@ public record JobRecord(
         return new JobRecord(id, kind, description, user, startedMs, outcome, owner, nowMs, message, new byte[0]);
     }
 
-    byte[] toBytes() {
+    public byte[] toBytes() {
         RowWriter out = new RowWriter();
         out.number(FORMAT);
         out.number(id);

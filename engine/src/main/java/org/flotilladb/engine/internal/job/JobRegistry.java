@@ -240,7 +240,7 @@ public final class JobRegistry {
      *
      * @return null if the job has ended or may have an owner
      */
-    private LeasedJob tryTakeOver(long id) {
+    public LeasedJob tryTakeOver(long id) {
         if (owned.containsKey(id)) {
             return null;
         }
@@ -249,20 +249,24 @@ public final class JobRegistry {
                 watched.clear();
             }
             Lease lease = watched.computeIfAbsent(id, job -> lease(job, newToken()));
-            boolean[] isTaken = new boolean[1];
+            JobRecord[] taken = new JobRecord[1];
             store.write(transaction -> {
                 JobRecord record = store.get(transaction, id);
-                isTaken[0] = record != null && !record.hasEnded() && lease.isAvailable(transaction);
-                if (isTaken[0]) {
+                taken[0] = record != null && !record.hasEnded() && lease.isAvailable(transaction) ? record : null;
+                if (taken[0] != null) {
                     lease.renew(transaction, new ProgressMeter(nanoTime).now().toBytes());
                     store.put(transaction, record.withOwner(lease.owner()));
                 }
             });
-            if (!isTaken[0]) {
+            if (taken[0] == null) {
                 return null;
             }
             watched.remove(id);
-            return own(new LeasedJob(this, store, id, lease));
+            LeasedJob job = own(new LeasedJob(this, store, id, lease));
+            if (taken[0].state() == State.CANCELLING) {
+                job.cancel();
+            }
+            return job;
         }
     }
 

@@ -29,12 +29,39 @@ public final class BackupDirectory {
     }
 
     /** Returns the backups of a directory, the oldest first. */
-    static List<Path> members(Path directory) throws IOException {
+    public static List<Path> members(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> isMemberName(file.getFileName().toString()))
                     .sorted(Comparator.comparingLong(BackupDirectory::number).thenComparing(Comparator.naturalOrder()))
                     .toList();
         }
+    }
+
+    /** Returns the newest backup whose header and trailer are intact, or null. */
+    public static BackupFile newestReadable(Path directory) throws IOException {
+        List<Path> all = members(directory);
+        for (int i = all.size() - 1; i >= 0; i--) {
+            try {
+                return BackupFile.read(all.get(i));
+            } catch (DamagedBackupException e) {
+                // An earlier file also shows the database and the passphrase of the directory.
+            }
+        }
+        return null;
+    }
+
+    /** Deletes the backups that the newest {@code count} do not need, and returns their number. */
+    public static int keepNewest(Path directory, int count) throws IOException {
+        List<Path> all = members(directory);
+        int firstKept = Math.max(0, all.size() - count);
+        while (firstKept > 0 && part(all.get(firstKept), 2).startsWith("incremental")) {
+            firstKept--;
+        }
+        // The newest first, so that an interruption leaves no incremental backup without its parent.
+        for (int i = firstKept - 1; i >= 0; i--) {
+            Files.deleteIfExists(all.get(i));
+        }
+        return firstKept;
     }
 
     /** @param previous the newest backup of the directory, or null */

@@ -24,6 +24,9 @@ import org.flotilladb.engine.backup.BackupInfo;
 public record BackupFile(Path path, Header header, Trailer trailer, long blocksOffset, long sizeBytes) {
     private static final byte[] MAGIC = "FLOTILLA BACKUP\n".getBytes(StandardCharsets.US_ASCII);
     private static final int FORMAT = 1;
+    /** Only encrypted files have it, so that earlier releases read the others. */
+    private static final int ENCRYPTED_FORMAT = 2;
+
     private static final int PREFIX_BYTES = MAGIC.length + 2 * Integer.BYTES;
     private static final int MAX_FIELDS_BYTES = 1 << 18;
     private static final int TRAILER_BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
@@ -31,8 +34,9 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
     /**
      * @param id random. It is a part of the checksums of blocks and trailer, so parts of different files do not fit together
      * @param parentName the file of the backup before an incremental one, in the same directory; empty for a full backup
+     * @param seal null unless the file is encrypted
      */
-    public record Header(long id, String database, long timeMs, String parentName, long parentId) {
+    public record Header(long id, String database, long timeMs, String parentName, long parentId, Seal seal) {
 
         public boolean isIncremental() {
             return !parentName.isEmpty();
@@ -46,8 +50,11 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
             out.writeLong(timeMs);
             out.writeUTF(parentName);
             out.writeLong(parentId);
+            if (seal != null) {
+ seal.writeTo(out);
+}
             ByteBuffer all = ByteBuffer.allocate(PREFIX_BYTES + fields.size() + Integer.BYTES);
-            all.put(MAGIC).putInt(FORMAT).putInt(fields.size()).put(fields.toByteArray());
+            all.put(MAGIC).putInt(seal == null ? FORMAT : ENCRYPTED_FORMAT).putInt(fields.size()).put(fields.toByteArray());
             return withChecksum(all, 0, 0);
         }
     }
@@ -108,12 +115,12 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
 
     private static Header parseHeader(Path path, byte[] bytes) throws IOException {
         int format = ByteBuffer.wrap(bytes).getInt(MAGIC.length);
-        if (format != FORMAT) {
+        if (format != FORMAT && format != ENCRYPTED_FORMAT) {
             throw new DamagedBackupException(path, "has format " + format + " and needs a newer version of Flotilla");
         }
         DataInputStream in =
                 new DataInputStream(new ByteArrayInputStream(bytes, PREFIX_BYTES, bytes.length - PREFIX_BYTES));
-        return new Header(in.readLong(), in.readUTF(), in.readLong(), in.readUTF(), in.readLong());
+        return new Header(in.readLong(), in.readUTF(), in.readLong(), in.readUTF(), in.readLong(), format == FORMAT ? null : Seal.read(in));
     }
 
     /** Whether a file begins like a backup. This is also true for an empty file. */
@@ -159,6 +166,7 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
                 header.database(),
                 Instant.ofEpochMilli(header.timeMs()),
                 header.isIncremental(),
+ header.seal() != null,
                 trailer.keys(),
                 trailer.entries(),
                 sizeBytes);

@@ -23,6 +23,9 @@ public final class BackupWriter implements Closeable {
     private final FileChannel channel;
     private final OutputStream out;
     private final BlockWriter blocks;
+    /** Null without encryption. */
+    private final BlockCipher cipher;
+
     private final ChainReader parent;
     private final ContentChecksum content = new ContentChecksum();
     private boolean hasStarted;
@@ -33,8 +36,9 @@ public final class BackupWriter implements Closeable {
     /**
      * @param file must exist
      * @param parent {@link BackupChain#EMPTY} for a full backup
+     * @param seal from {@link Passphrase#sealAfter}
      */
-    public BackupWriter(Path file, String database, long timeMs, BackupChain parent, Executor compressors)
+    public BackupWriter(Path file, String database, long timeMs, BackupChain parent, Passphrase passphrase, Seal seal, Executor compressors)
             throws IOException {
         long id = ThreadLocalRandom.current().nextLong();
         this.header = new BackupFile.Header(
@@ -42,11 +46,12 @@ public final class BackupWriter implements Closeable {
                 database,
                 timeMs,
                 parent.isEmpty() ? "" : parent.newest().path().getFileName().toString(),
-                parent.isEmpty() ? 0 : parent.newest().header().id());
+                parent.isEmpty() ? 0 : parent.newest().header().id(), seal);
+this.cipher = passphrase.cipher(header);
         this.channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING);
         this.out = Channels.newOutputStream(channel);
-        this.blocks = new BlockWriter(out, id, compressors);
-        this.parent = new ChainReader(parent);
+        this.blocks = new BlockWriter(out, id, cipher, compressors);
+        this.parent = new ChainReader(parent, passphrase);
     }
 
     public BackupFile.Header header() {
@@ -77,7 +82,8 @@ public final class BackupWriter implements Closeable {
             return false;
         }
         long blockCount = blocks.finish();
-        out.write(new BackupFile.Trailer(content.keys(), entries, blockCount, content.value()).toBytes(header.id()));
+int checksum = cipher == null ? content.value() : cipher.hide(content.value());
+        out.write(new BackupFile.Trailer(content.keys(), entries, blockCount, checksum).toBytes(header.id()));
         channel.force(true);
         return true;
     }

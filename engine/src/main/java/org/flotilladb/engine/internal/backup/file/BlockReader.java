@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup.file;
 
+import java.security.GeneralSecurityException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -11,13 +12,17 @@ import java.util.zip.Inflater;
 final class BlockReader implements Closeable {
     private final BackupFile file;
     private final RandomAccessFile in;
+    /** Null without encryption. */
+    private final BlockCipher cipher;
+
     private final byte[] block = new byte[BlockWriter.BLOCK_BYTES];
     private long offset;
     private long blocks;
     private int size;
     private int at;
 
-    BlockReader(BackupFile file) throws IOException {
+    BlockReader(BackupFile file, BlockCipher cipher) throws IOException {
+this.cipher = cipher;
         this.file = file;
         this.in = new RandomAccessFile(file.path().toFile(), "r");
         this.offset = file.blocksOffset();
@@ -27,7 +32,7 @@ final class BlockReader implements Closeable {
         while (at == size && offset < file.blocksEnd()) {
             readBlock();
         }
-        if (at == size && blocks != file.trailer().blocks()) {
+        if (at == size && (blocks != file.trailer().blocks() || (cipher != null && blocks == 0))) {
             throw damaged();
         }
         return at < size;
@@ -74,10 +79,13 @@ final class BlockReader implements Closeable {
         }
         Inflater inflater = new Inflater(true);
         try {
+            if (cipher != null) {
+                count = cipher.decrypt(stored, Integer.BYTES, count, blocks, offset + length == file.blocksEnd());
+            }
             // Without a zlib header, the inflater needs one byte after its input.
             inflater.setInput(stored, Integer.BYTES, count + 1);
             size = inflater.inflate(block);
-        } catch (DataFormatException e) {
+        } catch (DataFormatException | GeneralSecurityException e) {
             throw damaged();
         } finally {
             inflater.end();

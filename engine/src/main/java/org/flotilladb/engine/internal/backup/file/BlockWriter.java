@@ -12,7 +12,7 @@ import java.util.zip.Deflater;
 final class BlockWriter {
     static final int BLOCK_BYTES = 1 << 18;
 
-    /** Deflate enlarges random bytes by less than 0.1 %. */
+    /** Deflate enlarges random bytes by less than 0.1 %, and encryption adds 16 bytes. */
     static final int MAX_STORED_BYTES = BLOCK_BYTES + BLOCK_BYTES / 64;
 
     private static final int MAX_PENDING_BLOCKS = 16;
@@ -20,12 +20,16 @@ final class BlockWriter {
     private final OutputStream out;
     private final long id;
     private final Executor compressors;
+    /** Null without encryption. */
+    private final BlockCipher cipher;
+
     private final ArrayDeque<CompletableFuture<byte[]>> pending = new ArrayDeque<>();
     private byte[] block = new byte[BLOCK_BYTES];
     private int size;
     private long blocks;
 
-    BlockWriter(OutputStream out, long id, Executor compressors) {
+    BlockWriter(OutputStream out, long id, BlockCipher cipher, Executor compressors) {
+this.cipher = cipher;
         this.out = out;
         this.id = id;
         this.compressors = compressors;
@@ -36,7 +40,7 @@ final class BlockWriter {
         int rest = number;
         do {
             if (size == BLOCK_BYTES) {
-                endBlock();
+                endBlock(false);
             }
             block[size++] = (byte) (rest < 0x80 ? rest : rest | 0x80);
             rest >>>= 7;
@@ -47,7 +51,7 @@ final class BlockWriter {
     void write(byte[] bytes, int from) throws IOException {
         for (int at = from; at < bytes.length; ) {
             if (size == BLOCK_BYTES) {
-                endBlock();
+                endBlock(false);
             }
             int count = Math.min(bytes.length - at, BLOCK_BYTES - size);
             System.arraycopy(bytes, at, block, size, count);
@@ -58,8 +62,8 @@ final class BlockWriter {
 
     /** Writes all remaining blocks. Returns the number of blocks in the file. */
     long finish() throws IOException {
-        if (size > 0) {
-            endBlock();
+        if (size > 0 || cipher != null) {
+            endBlock(true);
         }
         while (!pending.isEmpty()) {
             out.write(pending.remove().join());
@@ -67,11 +71,11 @@ final class BlockWriter {
         return blocks;
     }
 
-    private void endBlock() throws IOException {
+    private void endBlock(boolean isLast) throws IOException {
         byte[] full = block;
         int length = size;
         long index = blocks++;
-        pending.add(CompletableFuture.supplyAsync(() -> compress(full, length, index), compressors));
+        pending.add(CompletableFuture.supplyAsync(() -> compress(full, length, index, isLast), compressors));
         block = new byte[BLOCK_BYTES];
         size = 0;
         while (!pending.isEmpty() && (pending.element().isDone() || pending.size() == MAX_PENDING_BLOCKS)) {
@@ -79,7 +83,7 @@ final class BlockWriter {
         }
     }
 
-    private byte[] compress(byte[] bytes, int length, long index) {
+    private byte[] compress(byte[] bytes, int length, long index, boolean isLast) {
         ByteBuffer stored = ByteBuffer.allocate(MAX_STORED_BYTES + 2 * Integer.BYTES);
         Deflater deflater = new Deflater(Deflater.BEST_SPEED, true);
         try {
@@ -92,6 +96,9 @@ final class BlockWriter {
             if (!deflater.finished()) {
                 throw new IllegalStateException(length + " bytes need more than " + count + " after compression");
             }
+            if (cipher != null) {
+count = cipher.encrypt(stored.array(), Integer.BYTES, count, index, isLast);
+}
             stored.putInt(count).position(Integer.BYTES + count);
             return BackupFile.withChecksum(stored, id, index);
         } finally {

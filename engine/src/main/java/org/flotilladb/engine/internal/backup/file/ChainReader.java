@@ -13,13 +13,15 @@ import java.util.PriorityQueue;
  */
 public final class ChainReader implements Closeable {
     private final BackupChain chain;
+    private final Passphrase passphrase;
     private final List<EntryReader> readers = new ArrayList<>();
     private final PriorityQueue<EntryReader> byKey = new PriorityQueue<>(EntryReader::compare);
     private final ContentChecksum content = new ContentChecksum();
     private byte[] key;
     private byte[] value;
 
-    public ChainReader(BackupChain chain) {
+    public ChainReader(BackupChain chain, Passphrase passphrase) {
+this.passphrase = passphrase;
         this.chain = chain;
     }
 
@@ -27,7 +29,8 @@ public final class ChainReader implements Closeable {
     public boolean next() throws IOException {
         // The files are opened here, so that close() releases them after a failure.
         while (readers.size() < chain.files().size()) {
-            EntryReader reader = new EntryReader(chain.files().get(readers.size()), readers.size());
+            BackupFile file = chain.files().get(readers.size());
+EntryReader reader = new EntryReader(file, passphrase.cipher(file), readers.size());
             readers.add(reader);
             advance(reader);
         }
@@ -53,12 +56,14 @@ public final class ChainReader implements Closeable {
         }
     }
 
-    private void checkContent() throws DamagedBackupException {
+    private void checkContent() throws IOException {
         if (chain.isEmpty()) {
             return;
         }
         BackupFile.Trailer expected = chain.newest().trailer();
-        if (content.keys() != expected.keys() || content.value() != expected.contentChecksum()) {
+        BlockCipher cipher = passphrase.cipher(chain.newest());
+        int checksum = cipher == null ? content.value() : cipher.hide(content.value());
+        if (content.keys() != expected.keys() || checksum != expected.contentChecksum()) {
             throw new DamagedBackupException(chain.newest().path(), "is damaged: the checksum of its keys is wrong");
         }
     }

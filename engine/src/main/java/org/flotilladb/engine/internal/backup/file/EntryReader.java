@@ -19,8 +19,8 @@ final class EntryReader implements Closeable {
     private int unreadBytes;
 
     /** @param age the number of newer files in the merge */
-    EntryReader(BackupFile file, int age) throws IOException {
-        this.in = new BlockReader(file);
+    EntryReader(BackupFile file, BlockCipher cipher, int age) throws IOException {
+        this.in = new BlockReader(file, cipher);
         this.age = age;
     }
 

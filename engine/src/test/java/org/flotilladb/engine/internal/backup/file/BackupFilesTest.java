@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.StandardOpenOption;
+import java.nio.ByteBuffer;
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import java.io.IOException;
@@ -33,6 +35,7 @@ class BackupFilesTest {
     private final Random random = new Random(SEED);
     private final TreeMap<String, byte[]> keys = new TreeMap<>();
     private long timeMs;
+    private Passphrase passphrase = Passphrase.NONE;
 
     @TempDir
     private Path folder;
@@ -51,7 +54,7 @@ class BackupFilesTest {
         try (PendingBackup pending = new PendingBackup(folder, true)) {
             Path previous = pending.claim();
             BackupChain parent = previous == null ? BackupChain.EMPTY : BackupChain.endingWith(previous);
-            try (BackupWriter writer = new BackupWriter(pending.path(), "main", timeMs, parent, Runnable::run)) {
+            try (BackupWriter writer = new BackupWriter(pending.path(), "main", timeMs, parent, passphrase, passphrase.sealAfter(BackupDirectory.newestReadable(folder)), Runnable::run)) {
                 for (Map.Entry<String, byte[]> each : keys.entrySet()) {
                     while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
                         // More deletions follow.
@@ -65,14 +68,62 @@ class BackupFilesTest {
         }
     }
 
-    private static TreeMap<String, byte[]> read(Path file) throws IOException {
+    private TreeMap<String, byte[]> read(Path file) throws IOException {
         TreeMap<String, byte[]> found = new TreeMap<>();
-        try (ChainReader reader = new ChainReader(BackupChain.endingWith(file))) {
+        try (ChainReader reader = new ChainReader(BackupChain.endingWith(file), passphrase)) {
             while (reader.next()) {
                 found.put(new String(reader.key(), StandardCharsets.UTF_8), reader.value());
             }
         }
         return found;
+    }
+
+    @Test
+    void encryptedChainNeedsItsPassphraseAndShowsNoValue() throws IOException {
+        passphrase = Passphrase.of("caf\u00e9");
+        put(600, 2000);
+        // Deflate stores random bytes as they are.
+        byte[] secret = new byte[100_000];
+        random.nextBytes(secret);
+        keys.put("secret", secret);
+        Path full = backup();
+        backup();
+        put(10, 10);
+        Path newest = backup();
+        String part = new String(secret, 50_000, 16, StandardCharsets.ISO_8859_1);
+        assertFalse(Files.readString(full, StandardCharsets.ISO_8859_1).contains(part));
+
+        passphrase = Passphrase.of("cafe\u0301");
+        TreeMap<String, byte[]> found = read(newest);
+        assertEquals(keys.keySet(), found.keySet());
+        assertArrayEquals(secret, found.get("secret"));
+
+        passphrase = Passphrase.of("cafe");
+        assertTrue(assertThrows(KeySpaceException.class, () -> read(newest)).getMessage().contains("another passphrase"));
+        assertThrows(KeySpaceException.class, this::backup);
+    }
+
+    @Test
+    void encryptedBackupRejectsChangesWithCorrectChecksums() throws IOException {
+        passphrase = Passphrase.of("secret");
+        put(600, 2000);
+        Path path = backup();
+        BackupFile file = BackupFile.read(path);
+        byte[] bytes = Files.readAllBytes(path);
+        int start = (int) file.blocksOffset();
+        int blockBytes = ByteBuffer.wrap(bytes).getInt(start) + 2 * Integer.BYTES;
+        long id = file.header().id();
+
+        ByteBuffer block = ByteBuffer.allocate(blockBytes).put(bytes, start, blockBytes - Integer.BYTES);
+        block.put(100, (byte) ~block.get(100));
+        Files.write(path, ByteBuffer.wrap(bytes.clone()).put(start, BackupFile.withChecksum(block, id, 0)).array());
+        assertThrows(DamagedBackupException.class, () -> read(path));
+
+        Files.write(path, Arrays.copyOf(bytes, start + blockBytes));
+        Files.write(path, new BackupFile.Trailer(0, 0, 1, 0).toBytes(id), StandardOpenOption.APPEND);
+        assertTrue(assertThrows(DamagedBackupException.class, () -> read(path))
+                .getMessage()
+                .contains("in the block at byte " + start));
     }
 
     @Test

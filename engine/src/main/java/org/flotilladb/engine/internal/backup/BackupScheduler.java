@@ -1,0 +1,127 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the backup schedules of all databases in a key space, one backup after the other. A change of a schedule raises the catalog
+ * epoch, so without schedules it reads nothing. Thread-safe.
+ */
+public final class BackupScheduler implements BackupSchedules {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
+    private static final long POLL_MS = 1000;
+    private static final long MAX_JOIN_MS = 1000;
+
+    private final Supplier<KeySpace> turn;
+    private final LongSupplier nowMs;
+    private final LongSupplier nanoTime;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
+
+    /** By the number of the database. Used by the polling thread, like the next two fields. */
+    private Map<Long, BackupSchedule> schedules = Map.of();
+
+    private long epoch = -1;
+    private String lastFailure = "";
+    private volatile Thread thread;
+
+    /** @param turn returns the same key space whenever this process should take the backups, and null at other times */
+    public BackupScheduler(Supplier<KeySpace> turn, LongSupplier nowMs, LongSupplier nanoTime) {
+        this.turn = turn;
+        this.nowMs = nowMs;
+        this.nanoTime = nanoTime;
+    }
+
+    public BackupScheduler start() {
+        thread = new Thread(null, this::pollUntilClosed, "flotilla-backup-schedule", 0, false);
+        thread.setDaemon(true);
+        thread.start();
+        return this;
+    }
+
+    private void pollUntilClosed() {
+        try {
+            while (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
+                pollOrLog();
+            }
+        } catch (InterruptedException e) {
+            LOG.warn("This process takes no more scheduled backups, because their thread was interrupted");
+        }
+    }
+
+    private void pollOrLog() {
+        try {
+            poll();
+            lastFailure = "";
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // Without a schedule, an unavailable cluster is not the concern of this class.
+            boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
+            if (matters && closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
+                lastFailure = e.toString();
+                LOG.warn("The scheduled backups are delayed: {}", lastFailure);
+            }
+        }
+    }
+
+    /** Takes the backups that are due. Tests call it instead of {@link #start}. */
+    public void poll() {
+        KeySpace keySpace = turn.get();
+        if (keySpace == null) {
+            return;
+        }
+        long newest = keySpace.catalogEpoch(true);
+        if (newest != epoch) {
+            readSchedules(keySpace);
+            epoch = newest;
+        }
+        schedules.forEach((id, schedule) -> {
+            if (closed.getCount() > 0) {
+                databases.get(id).backUpIfDue(schedule);
+            }
+        });
+    }
+
+    private void readSchedules(KeySpace keySpace) {
+        AutonomousTransactions transactions = new AutonomousTransactions(keySpace);
+        Map<Long, BackupSchedule> found = new HashMap<>();
+        new DatabaseDirectory(keySpace).namesByNumber().forEach((id, name) -> {
+            BackupSchedule schedule =
+                    BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
+            if (schedule != null) {
+                found.put(id, schedule);
+                databases.computeIfAbsent(id, absent -> new ScheduledDatabase(
+                        new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)), nowMs));
+            }
+        });
+        // A registry without jobs has no thread, so it needs no closing.
+        databases.keySet().retainAll(found.keySet());
+        schedules = found;
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        databases.values().forEach(ScheduledDatabase::close);
+        try {
+            if (thread != null) {
+                thread.join(MAX_JOIN_MS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.internal.job.Lease;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fills a database that does not exist yet from a backup. Of the processes that start together, the one with a lease restores, and the
+ * others wait. The lease only saves work: {@link StagedDatabase} publishes no database over another one with data. Used by one thread.
+ */
+public final class FirstRestore implements BackupListener {
+    private static final Logger LOG = LoggerFactory.getLogger(FirstRestore.class);
+    private static final long POLL_NS = 200_000_000L;
+    private static final long RENEW_NS = 1_000_000_000L;
+    private static final int MAX_ATTEMPTS = 3;
+
+    private enum Turn {
+        EXISTS,
+        OWN,
+        OTHER
+    }
+
+    private final Path source;
+    private final RestoreTarget target;
+    private final AutonomousTransactions transactions;
+    private final LongSupplier nanoTime;
+    private final Lease lease;
+    private long renewedNs;
+
+    /** @param source a directory, or the file of a backup */
+    public FirstRestore(Path source, RestoreTarget target, LongSupplier nanoTime) {
+        this.source = source;
+        this.target = target;
+        this.transactions = new AutonomousTransactions(target.keySpace());
+        this.nanoTime = nanoTime;
+        this.lease = new Lease(
+                CatalogKeys.restoreLease(target.database()),
+                ThreadLocalRandom.current().nextLong(),
+                JobRegistry.LEASE_NS,
+                nanoTime);
+    }
+
+    /** Returns when the database exists. Returns false if it does not, because there is no backup. */
+    public boolean run() throws SQLException {
+        for (int attempt = 1; BackupErrors.converted(source, this::awaitTurn) == Turn.OWN; attempt++) {
+            try {
+                return restoreNewest();
+            } catch (SQLException e) {
+                // After a long pause of this process, another one has replaced its restore.
+                if (attempt == MAX_ATTEMPTS || BackupErrors.converted(source, this::claim) == Turn.OWN) {
+                    throw e;
+                }
+            } finally {
+                release();
+            }
+        }
+        return true;
+    }
+
+    /** The wait ends when the other process has finished, or has stopped renewing its lease. */
+    private Turn awaitTurn() {
+        Turn turn = claim();
+        if (turn == Turn.OTHER) {
+            LOG.info("Waiting for another process, which restores the database {}", target.database());
+        }
+        for (; turn == Turn.OTHER; turn = claim()) {
+            LockSupport.parkNanos(POLL_NS);
+            if (Thread.currentThread().isInterrupted()) {
+                throw new KeySpaceException(
+                        KeySpaceException.Kind.CANCELLED, "The wait for the restore of the database was interrupted.");
+            }
+        }
+        return turn;
+    }
+
+    private Turn claim() {
+        renewedNs = nanoTime.getAsLong();
+        Turn[] turn = new Turn[1];
+        StagedDatabase.commit(target, transaction -> {
+            boolean exists = transaction.get(CatalogKeys.databaseByName(target.database())) != null;
+            turn[0] = exists ? Turn.EXISTS : lease.acquire(transaction) ? Turn.OWN : Turn.OTHER;
+            return 0;
+        });
+        return turn[0];
+    }
+
+    private boolean restoreNewest() throws SQLException {
+        BackupRestore backup = BackupErrors.converted(source, this::verifyNewest);
+        if (backup == null) {
+            return false;
+        }
+        backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, true);
+        LOG.warn(
+                "Restored the new database {} from {}: {}",
+                target.database(),
+                backup.info().file(),
+                backup.info().summary());
+        return true;
+    }
+
+    private BackupRestore verifyNewest() throws IOException {
+        // Unlike exists, notExists is false for a path that this process may not read.
+        if (Files.notExists(source)) {
+            return null;
+        }
+        List<Path> files = Files.isDirectory(source) ? BackupDirectory.members(source) : List.of(source);
+        return files.isEmpty() ? null : BackupRestore.verify(files.get(files.size() - 1), this);
+    }
+
+    private void release() {
+        try {
+            transactions.run(transaction -> {
+                lease.release(transaction);
+                return 0;
+            });
+        } catch (KeySpaceException e) {
+            // The lease ends without renewals.
+        }
+    }
+
+    @Override
+    public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {
+        if (nanoTime.getAsLong() - renewedNs >= RENEW_NS && claim() != Turn.OWN) {
+            throw BackupErrors.refused("Another process has taken over the restore of " + target.database() + ".");
+        }
+    }
+
+    @Override
+    public void note(String message) {
+        LOG.warn("{}", message);
+    }
+}

@@ -1,0 +1,128 @@
+package org.flotilladb.engine.internal.backup;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.flotilladb.engine.internal.admin.AdminNames;
+import org.flotilladb.engine.internal.admin.FlotillaFunctions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.SessionLocal;
+import org.h2.tools.SimpleResultSet;
+
+/** The SQL functions that set and show the schedule of backups. Their changes are not a part of the transaction. */
+public final class ScheduleFunctions {
+    private static final Pattern INTERVAL = Pattern.compile("([1-9]\\d{0,5}) *(s|min|h|d)");
+    private static final Map<String, Integer> UNIT_SECONDS = Map.of("s", 1, "min", 60, "h", 3600, "d", 86_400);
+    private static final int MAX_KEEP = 10_000;
+
+    private ScheduleFunctions() {}
+
+    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1h', 24)}. The same call again changes nothing. */
+    public static String schedule(Connection connection, String directory, String interval, Integer keep)
+            throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        database.guard().checkAllowed("A schedule for backups");
+        Matcher parts = INTERVAL.matcher(String.valueOf(interval).strip().toLowerCase(Locale.ROOT));
+        if (!parts.matches()) {
+            throw SqlErrorConverter.invalid(
+                    "'" + interval + "' is no interval: use a number with a unit, such as 30s, 15min, 1h or 1d.");
+        }
+        if (keep == null || keep < 1 || keep > MAX_KEEP) {
+            throw SqlErrorConverter.invalid(
+                    "The number of backups to keep must be from 1 to " + MAX_KEEP + ", it is " + keep + ".");
+        }
+        BackupSchedule schedule = new BackupSchedule(
+                BackupPaths.absolute(directory).toString(),
+                Long.parseLong(parts.group(1)) * UNIT_SECONDS.get(parts.group(2)),
+                keep);
+        store(database, schedule.toBytes());
+        return "The database " + database.name() + " is backed up " + schedule.describe() + ".";
+    }
+
+    /** {@code CALL FLOTILLA_UNSCHEDULE_BACKUP()}. */
+    public static String unschedule(Connection connection) throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        store(database, null);
+        return "The database " + database.name() + " has no schedule for backups. Its backups remain.";
+    }
+
+    private static FlotillaDatabase administered(Connection connection) throws SQLException {
+        SessionLocal session = SessionBackups.local(connection);
+        return BackupErrors.converted(null, () -> {
+            session.getUser().checkAdmin();
+            return CatalogMirror.of(session).owner();
+        });
+    }
+
+    private static void store(FlotillaDatabase database, byte[] schedule) throws SQLException {
+        byte[] key = CatalogKeys.backupSchedule(database.id());
+        BackupErrors.converted(null, () -> {
+            database.transactions().run(transaction -> {
+                if (!Arrays.equals(transaction.get(key), schedule)) {
+                    // A new schedule begins with a backup, which shows whether it works.
+                    transaction.delete(CatalogKeys.backupScheduleState(database.id()));
+                    if (schedule == null) {
+                        transaction.delete(key);
+                    } else {
+                        transaction.put(key, schedule);
+                    }
+                }
+                return 0;
+            });
+            // Also without a change: an earlier call may have failed after its commit.
+            database.keySpace().raiseCatalogEpoch();
+            return null;
+        });
+    }
+
+    /**
+     * {@code SELECT * FROM FLOTILLA_BACKUP_STATUS()}. The administrators of the oldest database also see the other databases, because the
+     * command {@code status} opens that one.
+     */
+    public static ResultSet status(Connection connection) throws SQLException {
+        SimpleResultSet result = AdminNames.newResult(connection);
+        result.addColumn("DATABASE_NAME", Types.VARCHAR, 256, 0);
+        result.addColumn("SCHEDULE", Types.VARCHAR, 5000, 0);
+        result.addColumn("STATE", Types.VARCHAR, 10, 0);
+        result.addColumn("AGE_SECONDS", Types.BIGINT, 19, 0);
+        result.addColumn("MESSAGE", Types.VARCHAR, 5000, 0);
+        if (FlotillaFunctions.wantsColumnsOnly(connection)) {
+            return result;
+        }
+        FlotillaDatabase own = administered(connection);
+        return BackupErrors.converted(null, () -> {
+            Map<Long, String> names = new DatabaseDirectory(own.keySpace()).namesByNumber();
+            boolean seesAll = own.keySpace().isProtected()
+                    ? own.name().equals(DatabaseDirectory.MAIN)
+                    : names.keySet().stream().allMatch(id -> id >= own.id());
+            return own.transactions().read(reader -> {
+                (seesAll ? names : Map.of(own.id(), own.name())).forEach((id, name) -> addRow(result, reader, id, name));
+                return result;
+            });
+        });
+    }
+
+    private static void addRow(SimpleResultSet result, KeyTransaction reader, long database, String name) {
+        BackupSchedule schedule = BackupSchedule.of(reader.get(CatalogKeys.backupSchedule(database)));
+        if (schedule != null) {
+            ScheduleState state = ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
+            result.addRow(
+                    name,
+                    schedule.describe(),
+                    state.failedMs() != 0 ? "FAILED" : state.backupMs() == 0 ? "NONE" : "DONE",
+                    state.backupMs() == 0 ? null : Math.max(0, System.currentTimeMillis() - state.backupMs()) / 1000,
+                    state.result());
+        }
+    }
+}
