@@ -1,5 +1,7 @@
 package org.flotilladb.engine;
 
+import java.util.Map;
+
 /**
  * Starts jobs in one database, in the name of one user. The methods block, and throw {@link
  * org.flotilladb.engine.keyspace.KeySpaceException}. Thread-safe.
@@ -20,4 +22,7 @@ public interface DatabaseJobs {
      * @return null if there is no such job
      */
     OwnedJob resume(JobKind kind, String description);
+
+    /** Returns the checkpoints of the user's unfinished jobs by their descriptions, the oldest first. */
+    Map<String, byte[]> unfinished(JobKind kind);
 }

@@ -21,7 +21,7 @@ public interface JobInserts {
      * Runs one transaction. The session must be in autocommit mode.
      *
      * @param insertSql an INSERT up to the word VALUES, without this word
-     * @param rows parameters for {@link java.sql.PreparedStatement#setObject}, the same number in each row
+     * @param rows parameters for {@link java.sql.PreparedStatement#setObject}, the same number in each row. A {@code List} is a value of the type ROW
      * @param checkpoint receives the rows that the transaction omits, and returns the checkpoint. It may be called more
      *     than once, and the last call counts. If it throws, nothing is committed
      */

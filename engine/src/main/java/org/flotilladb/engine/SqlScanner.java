@@ -6,6 +6,13 @@ package org.flotilladb.engine;
  * which H2 knows only in the mode MSSQLServer, are code. Not safe for use by several threads.
  */
 public final class SqlScanner {
+    /** Continues a sentence about a statement of more than {@link #maxStatementChars}. */
+    public static final String TOO_LONG =
+            "is too long for this heap; check that its quotes and comments are closed, or raise the heap with -Xmx";
+
+    /** A statement is on the heap several times while it is split and parsed. */
+    private static final int HEAP_FRACTION = 16;
+
     private enum Part {
         CODE,
         LINE_COMMENT,
@@ -156,5 +163,10 @@ public final class SqlScanner {
 
     private boolean inComment() {
         return part == Part.LINE_COMMENT || part == Part.BLOCK_COMMENT;
+    }
+
+    /** The length at which the reader of a script gives up, because a quote is probably not closed. */
+    public static long maxStatementChars() {
+        return Math.min(1 << 29, Runtime.getRuntime().maxMemory() / HEAP_FRACTION);
     }
 }

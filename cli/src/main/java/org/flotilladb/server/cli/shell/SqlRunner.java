@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.shell;
 
+import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.Reader;
@@ -69,7 +70,7 @@ public final class SqlRunner {
                     return false;
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | CliException e) {
             if (!inserts.flush()) {
                 return false;
             }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.shell;
 
+import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.Reader;
 import java.util.function.BooleanSupplier;
@@ -14,11 +15,17 @@ public final class StatementSplitter {
     private static final int BYTE_ORDER_MARK = 0xFEFF;
 
     private final Reader in;
+    private final long maxChars;
     private int line = 1;
     private boolean first = true;
 
     public StatementSplitter(Reader in) {
+        this(in, SqlScanner.maxStatementChars());
+    }
+
+    StatementSplitter(Reader in, long maxChars) {
         this.in = in;
+        this.maxChars = maxChars;
     }
 
     /** A statement without its semicolon, and the number of its first line, from 1. */
@@ -55,6 +62,9 @@ public final class StatementSplitter {
                 if (c < 0 || (scanner.accept((char) c) && c == ';')) {
                     break;
                 }
+                if (text.length() == maxChars) {
+                    throw new CliException("the statement in line " + (line + lines(leadingBlanks(text))) + " " + SqlScanner.TOO_LONG);
+                }
                 text.append((char) c);
             }
             String code = SqlScanner.code(text.toString());
@@ -66,6 +76,12 @@ public final class StatementSplitter {
             }
         } while (c >= 0);
         return null;
+    }
+
+    /** Returns the white space and the comments before a statement. */
+    private static CharSequence leadingBlanks(StringBuilder text) {
+        String code = SqlScanner.code(text.toString());
+        return code.isBlank() ? "" : text.subSequence(0, code.length() - code.stripLeading().length());
     }
 
     private static int lines(CharSequence text) {

@@ -95,8 +95,13 @@ public final class ExportCommand implements Callable<Integer> {
             connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             connection.setAutoCommit(false);
             try (ResultSet result = statement.executeQuery(sql)) {
-                long rows = export(new ResultExport(result), fieldSeparator);
+                ResultExport export = new ResultExport(result);
+long rows = export(export, fieldSeparator);
                 System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
+                if (export.jsonNulls() > 0) {
+                    System.err.println("Warning: the file has the JSON value null in " + Progress.counted(export.jsonNulls(), "place", "places")
+                            + " where an import reads it as NULL. CSV keeps both apart outside of arrays and rows.");
+                }
             }
             connection.rollback();
         }

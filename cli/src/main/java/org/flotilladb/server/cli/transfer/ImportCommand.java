@@ -71,9 +71,11 @@ public final class ImportCommand implements Callable<Integer> {
     private boolean run(SourceFile file) throws IOException, SQLException {
         try {
             if (H2File.matches(file)) {
-                try (H2Import database = new H2Import(file, options);
-                        Connection connection = connectToFlotilla()) {
+                try (H2Import database = new H2Import(file, options)) {
+                    database.open();
+                    try (Connection connection = connectToFlotilla()) {
                     return database.run(connection);
+                    }
                 }
             }
             try (FileImport rows = new FileImport(new RowFile(file, reading), notations, options);

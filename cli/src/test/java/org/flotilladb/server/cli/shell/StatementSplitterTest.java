@@ -2,8 +2,10 @@ package org.flotilladb.server.cli.shell;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
@@ -47,6 +49,15 @@ class StatementSplitterTest {
         assertEquals(
                 List.of("CREATE ALIAS f AS $$ int f() { return 1; } $$", "SELECT 1 AS a$$b", "SELECT $$x;'$$"),
                 split("CREATE ALIAS f AS $$ int f() { return 1; } $$; SELECT 1 AS a$$b; SELECT $$x;'$$"));
+    }
+
+    @Test
+    void openQuoteEndsAtTheLimitWithItsLine() throws IOException {
+        StatementSplitter splitter =
+                new StatementSplitter(new StringReader("SELECT 1;\n-- next\nSELECT '" + "x;\n".repeat(100)), 100);
+        assertEquals("SELECT 1", splitter.next().sql());
+        String message = assertThrows(CliException.class, splitter::next).getMessage();
+        assertTrue(message.startsWith("the statement in line 3 is too long"), message);
     }
 
     @Test

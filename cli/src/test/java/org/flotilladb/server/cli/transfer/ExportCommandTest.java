@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.transfer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.ArrayList;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
@@ -43,6 +44,59 @@ class ExportCommandTest extends TransferFixture {
                 INSERT INTO t (d, j, cl, a) VALUES (CAST('NaN' AS DOUBLE), JSON '"text"', '', ARRAY[]);
                 INSERT INTO t DEFAULT VALUES""");
         assertRoundTrip(extension, extension);
+    }
+
+    /** A type, and an expression for its values from the random numbers A and B. */
+    private static final List<String> RANDOM_VALUES = List.of(
+            "TINYINT: A % 128", "SMALLINT: A % 32768", "INTEGER: A % 2147483648", "BIGINT: A", "BOOLEAN: A > 0",
+            "NUMERIC(24, 3): A / 1000.0", "NUMERIC(6, 3): A % 1000000 / 1000.0", "DECFLOAT: A || 'E' || (B % 500)",
+            "REAL: A * POWER(10, B % 19)", "DOUBLE PRECISION: A * POWER(10, B % 280)",
+            "DATE: DATEADD(DAY, A % 4000000, DATE '2000-01-01')",
+            "TIME(9): DATEADD(NANOSECOND, ABS(A % 86400000000000), TIME '00:00:00')",
+            "TIME(9) WITH TIME ZONE: DATEADD(NANOSECOND, ABS(A % 86400000000000), TIME WITH TIME ZONE '00:00:00Z')"
+                    + " AT TIME ZONE (INTERVAL '1' SECOND * (B % 64800))",
+            "TIMESTAMP(9): DATEADD(YEAR, B % 12000, DATEADD(NANOSECOND, A, TIMESTAMP '2000-01-01 00:00:00'))",
+            "TIMESTAMP(9) WITH TIME ZONE: DATEADD(NANOSECOND, A, TIMESTAMP WITH TIME ZONE '2000-01-01 00:00:00Z')"
+                    + " AT TIME ZONE (INTERVAL '1' SECOND * (B % 64800))",
+            "INTERVAL YEAR(9) TO MONTH: INTERVAL '1' MONTH * (A % 100000)",
+            "INTERVAL DAY(9) TO SECOND(9): INTERVAL '0.000000001' SECOND * (A % 100000000000000000)",
+            "CHAR(30): ' ' || A", "VARCHAR: A || ',' || B", "VARCHAR_IGNORECASE: '=' || A", "CLOB: '\"' || A",
+            "BINARY(8): A", "VARBINARY: CAST(A AS VARCHAR)", "BLOB: CAST(A AS VARCHAR)",
+            "UUID: HASH('MD5', CAST(A AS VARCHAR))", "ENUM('a', '-b', 'c d'): ABS(A % 3) + 1",
+            "GEOMETRY: 'POINT (' || (A / 7e0) || ' ' || B || ')'",
+            "JSON: CASE ABS(B % 4) WHEN 0 THEN CAST(A AS JSON) WHEN 1 THEN CAST('' || A AS JSON) WHEN 2 THEN"
+                    + " JSON_ARRAY(A, NULL NULL ON NULL) ELSE JSON_OBJECT('a': A) END");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"csv", "jsonl"})
+    void importReadsBackRandomValuesOfAllTypesAlsoInArraysAndRows(String extension) throws Exception {
+        long seed = Long.getLong("flotilla.seed", 1);
+        Random random = new Random(seed);
+        List<String> columns = new ArrayList<>();
+        for (String each : RANDOM_VALUES) {
+            String type = each.substring(0, each.indexOf(": "));
+            String value = "CAST(" + each.substring(type.length() + 2) + " AS " + type + ")";
+            String other = value.replaceAll("\\b([AB])\\b", "(N.$1 / 3)");
+            columns.add(value);
+            if (!type.endsWith("LOB")) {
+                columns.add("ARRAY[" + value + ", NULL, " + other + "]");
+                columns.add("ARRAY[ARRAY[" + value + "], ARRAY[" + other + "], NULL]");
+            }
+            // H2 cannot create a column for a row with an array of intervals.
+            if (!type.endsWith("LOB") && !type.startsWith("INTERVAL")) {
+                columns.add("ROW(" + value + ", ARRAY[" + other + "])");
+            }
+        }
+        columns.add("ARRAY[ROW(A, 'x'), ROW(NULL, '1'), NULL]");
+        String numbers = Stream.generate(() -> "(" + (random.nextLong() >> random.nextInt(60)) + ", " + random.nextInt() + ")")
+                .limit(20)
+                .collect(Collectors.joining(", "));
+        execute(IntStream.range(0, columns.size())
+                .mapToObj(i -> columns.get(i) + " c" + i)
+                .collect(Collectors.joining(", ", "CREATE TABLE t AS SELECT ", " FROM (VALUES " + numbers + ") n(a, b)")));
+        assertRoundTrip(extension, extension + ", seed " + seed);
+        // Times with different offsets may be equal, but their texts are not.
+        assertEquals(rows("SELECT * FROM t"), rows("SELECT * FROM copy"), "seed " + seed);
     }
 
     @Test

@@ -4,6 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Properties;
+import java.sql.Driver;
+import java.net.URLClassLoader;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -87,7 +93,7 @@ class H2ImportTest extends TransferFixture {
         Path file = directory.resolve("old.mv.db");
         importFails(file, "table B, row 4050");
         execute("INSERT INTO a VALUES (2)");
-        assertContains(succeeds("import", file).out(), "Continuing job");
+        assertContains(succeeds("import", Files.copy(file, directory.resolve("copy.mv.db"))).out(), "Continuing job");
         assertEquals(
                 List.of("4100|4100|2"), rows("SELECT COUNT(*), COUNT(DISTINCT id), (SELECT COUNT(*) FROM a) FROM b"));
     }
@@ -113,9 +119,64 @@ class H2ImportTest extends TransferFixture {
         }
     }
 
+    private static Path jar(String version) {
+        return Path.of("target", "old-h2", "h2-" + version + ".jar");
+    }
+
+    /** Returns the rows of the query. */
+    private List<String> inOldH2(String version, String settings, String sql, String query) throws Exception {
+        try (URLClassLoader loader =
+                new URLClassLoader(new URL[] {jar(version).toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+            Driver driver = (Driver) loader.loadClass("org.h2.Driver").getConstructor().newInstance();
+            try (Connection h2 = driver.connect(
+                            "jdbc:h2:" + directory.resolve("old") + ";USER=sa;DB_CLOSE_ON_EXIT=FALSE" + settings, new Properties());
+                    Statement statement = h2.createStatement()) {
+                statement.execute(sql);
+                return rows(h2, query);
+            }
+        }
+    }
+
+    private static final String OLD_DATABASE = """
+            CREATE DOMAIN money AS DECIMAL;
+            CREATE TABLE prices (id BIGINT AUTO_INCREMENT PRIMARY KEY, number DECIMAL, fixed NUMERIC(9, 2), cost money,
+                raw BINARY(4), note CLOB, seen TIMESTAMP);
+            CREATE VIEW top_view AS SELECT 1 id;
+            CREATE VIEW cheap AS SELECT id, CAST(number AS DECIMAL) number FROM prices;
+            CREATE OR REPLACE VIEW top_view AS SELECT id FROM cheap;
+            COMMENT ON VIEW top_view IS 'used';
+            INSERT INTO prices (number, fixed, cost, raw, note, seen)
+                VALUES (2.75, 1.5, 0.125, X'01', REPEAT('x', 70000), '2024-03-31 12:30:00');
+            ALTER TABLE prices ADD COLUMN added INT DEFAULT 3;
+            CREATE TABLE copies AS SELECT number FROM prices""";
+
+    private static final String OLD_QUERY = "SELECT p.id, p.number, fixed, cost, RAWTOHEX(raw), note, seen, added," + " c.number, t.id, k.number FROM prices p, cheap c, top_view t, copies k";
+
+    @ParameterizedTest
+    @CsvSource({"1.4.200, '', old.mv.db", "1.4.200, ;MV_STORE=FALSE, old.h2.db", "2.1.214, '', old.mv.db"})
+    void olderFileImportsWithItsJar(String version, String settings, String name) throws Exception {
+        List<String> expected = inOldH2(version, settings, OLD_DATABASE, OLD_QUERY);
+        Path file = directory.resolve(name);
+        byte[] before = Files.readAllBytes(file);
+
+        succeeds("import", file, "--h2-jar", jar(version).toString());
+
+        assertArrayEquals(before, Files.readAllBytes(file));
+        assertEquals(expected, rows(OLD_QUERY));
+        assertEquals(List.of("2"), rows("SELECT id FROM FINAL TABLE (INSERT INTO prices DEFAULT VALUES)"));
+    }
+
+    @Test
+    void runScriptKeepsTheDecimalsAndViewsOfVersion1() throws Exception {
+        Path script = directory.resolve("old.sql");
+        inOldH2("1.4.200", "", OLD_DATABASE, "SCRIPT NOPASSWORDS NOSETTINGS TO '" + script + "'");
+        execute("RUNSCRIPT FROM '" + script + "' FROM_1X");
+        assertEquals(List.of("2.75|0.125|1"), rows("SELECT c.number, cost, t.id FROM prices, cheap c, top_view t"));
+    }
+
     @Test
     void fileOfAnOlderVersionGetsAdvice() throws Exception {
-        importFails(file("a.mv.db", "H:2,block:2,blockSize:1000,format:1,version:3\n"), "FROM_1X");
+        importFails(file("a.mv.db", "H:2,block:2,blockSize:1000,format:1,version:3\n"), "--h2-jar lib/h2-1.4.200.jar");
         importFails(file("b.mv.db", "H:2,block:2,blockSize:1000,format:2,version:3\n"), "H2 2.0 or 2.1");
     }
 }

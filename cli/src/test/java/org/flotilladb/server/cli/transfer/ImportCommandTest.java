@@ -152,6 +152,54 @@ class ImportCommandTest extends TransferFixture {
     }
 
     @Test
+    void importSkipsOnlyWhatIsPlainlyATitleAndShowsIt() throws Exception {
+        Path names = file("a.csv", "name\nAnna\nBen\nSmith, John\nEck, Dan\nBerg, Eva\n");
+        importFails(names, "If the table begins in line 4, add --skip 3");
+        succeeds("import", names, "--separator", "tab");
+        assertEquals(List.of("5"), rows("SELECT COUNT(*) FROM a"));
+        importFails(file("b.csv", "name\nAnna\nBen\n\nSmith, John\nEck, Dan\nBerg, Eva\n"), "--skip");
+        importFails(file("b.csv", "name,\nAnna,x\nBen,y\n"), "--skip");
+
+        Path statement = file("c.csv", "Statement\nAccount;12\n\nday;amount;text\n31.01.2024;1,5;a\n");
+        String out = succeeds("import", statement).out();
+        assertContains(out, "Line 1 is skipped: 'Statement'\nLine 2 is skipped: 'Account;12'\n");
+        succeeds("import", file("d.csv", "Title\n1,a\n"), "--skip", "1", "--no-header");
+        assertEquals(List.of("1|a"), rows("SELECT * FROM d"));
+    }
+
+    @Test
+    void fileWithoutRowsIsNoSuccess() throws Exception {
+        importFails(file("t.csv", "Ann,Bob\n"), "the file has no rows");
+    }
+
+    @Test
+    void dateOrderHoldsForEachSeparator() throws Exception {
+        for (String mark : List.of(".", "-", "/")) {
+            succeeds("import", file("t.csv", "d\n01" + mark + "02" + mark + "2024\n"), "--date-order", "mdy");
+        }
+        succeeds("import", file("t.csv", "d\n02.01.2024\n"));
+        assertEquals(List.of("2024-01-02|4"), rows("SELECT d, COUNT(*) FROM t GROUP BY d"));
+    }
+
+    @Test
+    void addressesAndTextsDecideNoDecimalMark() throws Exception {
+        succeeds("import", file("a.csv", "ip;n\n192.168.100.200;1,5\n"));
+        assertEquals(List.of("192.168.100.200|1.5"), rows("SELECT * FROM a"));
+        execute("CREATE TABLE b (n NUMERIC(9, 3), v VARCHAR)");
+        succeeds("import", file("b.csv", "n,v\n1.234,\"1,5\"\n"));
+        assertEquals(List.of("1.234|1,5"), rows("SELECT * FROM b"));
+    }
+
+    @Test
+    void importContinuesInAFileThatHasMoved() throws Exception {
+        execute("CREATE TABLE t (id INT)");
+        importFails(file("t.csv", numbers(4001) + "x\n"), "the same command continues");
+        Path moved = file("moved.csv", numbers(4002));
+        assertContains(succeeds("import", moved, "--table", "t").out(), "Continuing job");
+        assertEquals(List.of("4002"), rows("SELECT COUNT(*) FROM t"));
+    }
+
+    @Test
     void jsonLinesKeepTypesAndLongNumbers() throws Exception {
         Path file = file("t.jsonl", """
                 {"id": 12345678901234567890123, "zip": "12345", "more": {"a": [0.10000000000000000001]}}

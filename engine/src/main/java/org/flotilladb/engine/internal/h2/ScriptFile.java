@@ -13,7 +13,7 @@ public final class ScriptFile implements AutoCloseable {
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
     private final Prepared command;
-    private final ScriptReader reader;
+    private final ScriptStatements reader;
 
     /** Opens the file of a statement for which {@link #canRead} is true. */
     public ScriptFile(SessionLocal session, String sql) {
@@ -27,7 +27,7 @@ public final class ScriptFile implements AutoCloseable {
             if (text.read() != BYTE_ORDER_MARK) {
                 text.reset();
             }
-            reader = new ScriptReader(text);
+            reader = new ScriptStatements(text);
             isOpen = true;
         } catch (IOException e) {
             throw DbException.convertIOException(e, null);
@@ -38,17 +38,21 @@ public final class ScriptFile implements AutoCloseable {
         }
     }
 
-    /** Returns whether the statements of the file mean the same if they are sent one by one. */
+    /** Returns whether the statements of the file mean the same if they are sent one by one, or need a {@link LegacyScript correction}. */
     public static boolean canRead(Prepared statement) {
         return statement instanceof RunScriptCommand
                 && statement.getParameters().isEmpty()
-                && !H2Fields.SCRIPT_HAS_QUIRKS.isSet(statement)
-                && !H2Fields.SCRIPT_HAS_VARIABLE_BINARY.isSet(statement);
+                && H2Fields.SCRIPT_HAS_QUIRKS.isSet(statement) == H2Fields.SCRIPT_HAS_VARIABLE_BINARY.isSet(statement);
+    }
+
+    /** Whether the statement has FROM_1X, which stands for QUIRKS_MODE and VARIABLE_BINARY. */
+    public boolean isOfVersion1() {
+        return H2Fields.SCRIPT_HAS_QUIRKS.isSet(command);
     }
 
     /** Returns the next statement, or null at the end. */
     public String next() {
-        return reader.readStatement();
+        return reader.next();
     }
 
     @Override

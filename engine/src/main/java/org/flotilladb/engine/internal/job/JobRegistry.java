@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.job;
 
+import java.util.LinkedHashMap;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -83,6 +84,15 @@ public final class JobRegistry {
             @Override
             public OwnedJob resume(JobKind kind, String description) {
                 return JobRegistry.this.resume(kind, description, user);
+            }
+
+            @Override
+            public Map<String, byte[]> unfinished(JobKind kind) {
+                Map<String, byte[]> checkpoints = new LinkedHashMap<>();
+                JobRegistry.this.unfinished(kind).stream()
+                        .filter(record -> record.user().equals(user))
+                        .forEach(record -> checkpoints.putIfAbsent(record.description(), record.checkpoint()));
+                return checkpoints;
             }
         };
     }

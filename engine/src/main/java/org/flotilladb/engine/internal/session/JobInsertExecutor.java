@@ -1,5 +1,11 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.CompositeValues;
+import org.h2.message.DbException;
+import org.h2.value.Value;
+import org.h2.expression.Parameter;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.engine.SessionLocal;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -139,9 +145,15 @@ final class JobInsertExecutor implements JobInserts {
         }
         int columns = rows.get(0).length;
         try (PreparedStatement insert = h2.prepareStatement(statement(insertSql, columns, rowsPerStatement))) {
+            SessionLocal local = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+            List<Parameter> typed = null;
             int parameter = 0;
             for (Object[] row : rows) {
                 for (Object value : row) {
+                    if (value instanceof Object[] || value instanceof List) {
+                        typed = typed != null ? typed : local.prepare(statement(insertSql, columns, 1)).getParameters();
+                        value = composite(value, typed.get(parameter % columns), local);
+                    }
                     insert.setObject(++parameter, value);
                 }
                 if (parameter == columns * rowsPerStatement) {
@@ -149,6 +161,14 @@ final class JobInsertExecutor implements JobInserts {
                     parameter = 0;
                 }
             }
+        }
+    }
+
+    private static Value composite(Object value, Parameter parameter, SessionLocal local) throws SQLException {
+        try {
+            return CompositeValues.of(value, parameter.getType(), local);
+        } catch (DbException e) {
+            throw e.getSQLException();
         }
     }
 

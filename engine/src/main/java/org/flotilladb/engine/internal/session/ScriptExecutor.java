@@ -1,5 +1,11 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.LegacyScript;
+import java.sql.PreparedStatement;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.Writer;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -34,12 +40,9 @@ final class ScriptExecutor {
     /** Runs RUNSCRIPT, which commits before and after its statements. The result is their number. */
     <T> T runFile(String sql, SqlWork<T> work) throws SQLException {
         session.commit();
-        int count = 0;
+        int count;
         try (ScriptFile file = session.execute(null, h2 -> new ScriptFile(h2Session(), sql))) {
-            for (String statement = file.next(); statement != null; statement = file.next()) {
-                run(statement, false);
-                count++;
-            }
+            count = file.isOfVersion1() ? runCorrected(file) : runEach(file);
         } catch (SQLException | DbException e) {
             SQLException failure = DbException.toSQLException(e);
             try {
@@ -51,6 +54,38 @@ final class ScriptExecutor {
         }
         session.commit();
         return work.run(ReplacedText.done(count, session.connection()));
+    }
+
+    private int runEach(ScriptFile file) throws SQLException {
+        int count = 0;
+        for (String statement = file.next(); statement != null; statement = file.next()) {
+            run(statement, false);
+            count++;
+        }
+        return count;
+    }
+
+    /** Only RUNSCRIPT can switch H2's parser to the old syntax. With a parameter, H2 runs it itself. */
+    private int runCorrected(ScriptFile file) throws SQLException {
+        try {
+            Path copy = Files.createTempFile("flotilla-script", ".sql");
+            try {
+                try (Writer out = Files.newBufferedWriter(copy)) {
+                    LegacyScript.correct(file::next, true, (sql, hasRows) -> out.append(sql).append("\n;"));
+                }
+                String sql = "RUNSCRIPT FROM ? FROM_1X";
+                return session.execute(sql, h2 -> {
+                    try (PreparedStatement statement = h2.prepareStatement(sql)) {
+                        statement.setString(1, copy.toString());
+                        return statement.executeUpdate();
+                    }
+                });
+            } finally {
+                Files.delete(copy);
+            }
+        } catch (IOException e) {
+            throw DbException.convertIOException(e, "the temporary copy of the script");
+        }
     }
 
     private SessionLocal h2Session() throws SQLException {

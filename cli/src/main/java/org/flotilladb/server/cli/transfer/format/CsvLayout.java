@@ -29,9 +29,13 @@ record CsvLayout(char separator, long firstLine) {
         if (options.headerLine != null && (options.headerLine < 1 || options.noHeader)) {
             throw new UsageException("--header-line wants a line from 1, and excludes --no-header");
         }
+        if (options.skippedLines != null && (options.skippedLines < 0 || options.headerLine != null)) {
+            throw new UsageException("--skip wants a number of lines from 0, and excludes --header-line");
+        }
         Matcher stated = SEPARATOR_LINE.matcher(sample);
         boolean isStated = stated.lookingAt();
-        long firstLine = options.headerLine != null ? options.headerLine : isStated ? 2 : 1;
+        long skippedLines = options.skippedLines == null ? 0 : options.skippedLines;
+        long firstLine = options.headerLine != null ? options.headerLine : Math.max(skippedLines + 1, isStated ? 2 : 1);
         String candidates = options.separator != null
                 ? String.valueOf(FileFormat.separator(options.separator))
                 : options.format == FileFormat.TSV ? "\t" : isStated ? stated.group(1) : SEPARATORS;
@@ -43,8 +47,12 @@ record CsvLayout(char separator, long firstLine) {
                 best = trial;
             }
         }
-        boolean searches = options.headerLine == null && !options.noHeader;
-        return new CsvLayout(best.layout.separator, searches ? best.headerLine() : firstLine);
+        boolean searches = options.headerLine == null && options.skippedLines == null && !options.noHeader;
+        SourceRow header = searches ? best.header() : null;
+        if (header != null) {
+            TitleSearch.requireTitle(best.rows, best.rows.indexOf(header));
+        }
+        return new CsvLayout(best.layout.separator, header == null ? firstLine : header.line());
     }
 
     /** The first rows of the file, split at one separator. */
@@ -85,8 +93,8 @@ record CsvLayout(char separator, long firstLine) {
             return width > 1 ? rowsOfWidth : 0;
         }
 
-        /** Skips titles, which fill only the first field, and shorter rows that an empty line separates from the table. */
-        long headerLine() {
+        /** Passes rows that fill only the first field, and shorter rows that an empty line separates from the table. May return null. */
+        SourceRow header() {
             int tableWidth = rows.stream()
                     .filter(row -> row.values().length == width)
                     .mapToInt(CsvLayout::used)
@@ -96,21 +104,21 @@ record CsvLayout(char separator, long firstLine) {
             for (SourceRow row : rows) {
                 int used = used(row);
                 if (used >= Math.max(1, tableWidth)) {
-                    return (shorter != null ? shorter : row).line();
+                    return shorter != null ? shorter : row;
                 }
                 if (used == 0
                         && shorter != null
                         && shorter.values().length == width
                         && 2 * used(shorter) > tableWidth) {
                     // This row is rather a header whose last columns are mostly empty.
-                    return shorter.line();
+                    return shorter;
                 } else if (used == 0) {
                     shorter = null;
                 } else if (used > 1 && shorter == null) {
                     shorter = row;
                 }
             }
-            return layout.firstLine;
+            return null;
         }
     }
 

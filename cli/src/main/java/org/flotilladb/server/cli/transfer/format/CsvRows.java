@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import java.util.stream.Collectors;
 import de.siegmar.fastcsv.reader.CsvCallbackHandler;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
@@ -30,7 +31,8 @@ final class CsvRows implements RowSource {
 
     private List<String> names;
     private int requiredFields;
-    private String firstSkipped;
+    private final List<String> skipped = new ArrayList<>();
+    private long skippedRows;
     private long firstTrimmedLine;
     private long firstUnguardedLine;
 
@@ -107,15 +109,23 @@ final class CsvRows implements RowSource {
                 if (row.line() >= layout.firstLine()) {
                     return row;
                 }
-                if (firstSkipped == null && row.values()[0] != null) {
-                    firstSkipped = row.values()[0];
-                }
+                noteSkipped(row);
             }
             return null;
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (CsvParseException e) {
             throw explained(e);
+        }
+    }
+
+    private void noteSkipped(SourceRow row) {
+        String text = Arrays.stream(row.values(), 0, CsvLayout.used(row))
+                .map(value -> value == null ? "" : value)
+                .collect(Collectors.joining(String.valueOf(layout.separator())));
+        boolean statesSeparator = row.line() == 1 && text.matches("(?i)sep=.?");
+        if (!text.isEmpty() && !statesSeparator && ++skippedRows <= TitleSearch.MAX_TITLE_LINES) {
+            skipped.add("Line " + row.line() + " is skipped: " + SourceRow.shown(text));
         }
     }
 
@@ -140,10 +150,9 @@ final class CsvRows implements RowSource {
 
     @Override
     public List<String> notes() {
-        List<String> notes = new ArrayList<>();
-        if (firstSkipped != null && !firstSkipped.regionMatches(true, 0, "sep=", 0, 4)) {
-            notes.add("The text above line " + layout.firstLine() + " is skipped: " + SourceRow.shown(firstSkipped)
-                    + ". --header-line chooses another header.");
+        List<String> notes = new ArrayList<>(skipped);
+        if (skippedRows > skipped.size()) {
+            notes.add((skippedRows - skipped.size()) + " more lines are skipped.");
         }
         if (firstTrimmedLine > 0) {
             notes.add(

@@ -117,14 +117,8 @@ public final class JsonRows implements RowSource {
             if (kinds[column] != null) {
                 problem = "the key " + SourceRow.shown(name) + " occurs twice";
             }
-            JsonToken token = parser.nextToken();
-            if (token.isStructStart()) {
-                kinds[column] = SourceRow.Kind.NESTED;
-                values[column] = nested(parser);
-            } else {
-                kinds[column] = token == JsonToken.VALUE_STRING ? SourceRow.Kind.STRING : SourceRow.Kind.LITERAL;
-                values[column] = token == JsonToken.VALUE_NULL ? null : parser.getText();
-            }
+            kinds[column] = kind(parser.nextToken());
+            values[column] = value(parser, line);
             lengthChars += values[column] == null ? 0 : values[column].length();
             if (lengthChars > SourceRow.MAX_LENGTH_CHARS) {
                 throw SourceRow.tooLong(line);
@@ -143,8 +137,19 @@ public final class JsonRows implements RowSource {
         });
     }
 
+    private static SourceRow.Kind kind(JsonToken token) {
+        return token.isStructStart()
+                ? SourceRow.Kind.NESTED
+                : token == JsonToken.VALUE_STRING ? SourceRow.Kind.STRING : SourceRow.Kind.LITERAL;
+    }
+
+    private static String value(JsonParser parser, long line) throws IOException {
+        JsonToken token = parser.currentToken();
+        return token.isStructStart() ? nested(parser, line) : token == JsonToken.VALUE_NULL ? null : parser.getText();
+    }
+
     /** Copies numbers as text, because a double would lose digits. */
-    private String nested(JsonParser parser) throws IOException {
+    private static String nested(JsonParser parser, long line) throws IOException {
         StringWriter copy = new StringWriter();
         try (JsonGenerator out = JSON.createGenerator(copy)) {
             for (int depth = 0; ; parser.nextToken()) {
@@ -195,33 +200,24 @@ public final class JsonRows implements RowSource {
         }
     }
 
-    /**
-     * Parses a JSON array.
-     *
-     * @param element converts the text of each element that is neither null nor an array
-     * @return null if the text is not an array without objects
-     */
-    public static Object[] array(String text, Function<String, Object> element) {
+    /** Returns the elements of a JSON array as the values of a row, or null if the text is no array. */
+    public static SourceRow elements(String text) {
+        List<String> values = new ArrayList<>();
+        List<SourceRow.Kind> kinds = new ArrayList<>();
         try (JsonParser parser = JSON.createParser(text)) {
-            Object[] array = parser.nextToken() == JsonToken.START_ARRAY ? elements(parser, element) : null;
-            return parser.nextToken() == null ? array : null;
+            if (parser.nextToken() != JsonToken.START_ARRAY) {
+                return null;
+            }
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                kinds.add(kind(parser.currentToken()));
+                values.add(value(parser, 0));
+            }
+            return parser.nextToken() != null
+                    ? null
+                    : new SourceRow(0, values.toArray(String[]::new), kinds.toArray(SourceRow.Kind[]::new), null);
         } catch (IOException e) {
             return null;
         }
-    }
-
-    private static Object[] elements(JsonParser parser, Function<String, Object> element) throws IOException {
-        List<Object> elements = new ArrayList<>();
-        for (JsonToken token = parser.nextToken(); token != JsonToken.END_ARRAY; token = parser.nextToken()) {
-            elements.add(
-                    switch (token) {
-                        case START_OBJECT -> throw new IOException("an array of SQL has no objects");
-                        case START_ARRAY -> elements(parser, element);
-                        case VALUE_NULL -> null;
-                        default -> element.apply(parser.getText());
-                    });
-        }
-        return elements.toArray();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -87,7 +89,14 @@ public final class SourceFile implements Closeable {
         }
     }
 
-    InputStream open() throws IOException {
+    /** Reads the whole file. */
+    public long checksum() throws IOException {
+        try (CheckedInputStream in = new CheckedInputStream(open(), new CRC32C())) {
+            return in.transferTo(OutputStream.nullOutputStream()) << Integer.SIZE | in.getChecksum().getValue();
+        }
+    }
+
+    public InputStream open() throws IOException {
         InputStream buffered = new BufferedInputStream(Files.newInputStream(path), BUFFER_BYTES);
         try {
             return isCompressed ? new GZIPInputStream(buffered, BUFFER_BYTES) : buffered;

@@ -16,7 +16,6 @@ final class BatchReader {
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
-    private static final long FINGERPRINT_FACTOR = 0x9e3779b97f4a7c15L;
 
     /**
      * The rows of one transaction.
@@ -35,29 +34,22 @@ final class BatchReader {
     private final String[] columnNames;
     private final ValueConverter[] converters;
     private final int maxRows;
-    private long fingerprint;
+    private final RowFingerprint fingerprint = new RowFingerprint();
 
     /** @param columns the columns of the table, in the order of the plan */
-    BatchReader(RowSource in, FileSurvey survey, ImportPlan plan, List<TableColumn> columns, int maxRows) {
+    BatchReader(RowSource in, ImportPlan plan, List<TableColumn> columns, int maxRows) {
         this.maxRows = maxRows;
         this.in = in;
         this.fields =
                 plan.mappings().stream().mapToInt(ImportPlan.Mapping::field).toArray();
         this.columnNames = columns.stream().map(TableColumn::name).toArray(String[]::new);
         this.converters = new ValueConverter[fields.length];
-        Arrays.setAll(converters, i -> new ValueConverter(survey, fields[i], columns.get(i)));
+        Arrays.setAll(converters, i -> plan.converter(fields[i], columns.get(i)));
     }
 
     /** Skips the rows before a checkpoint. Returns false if they are not the rows that the import has read then. */
     boolean skipTo(ImportCheckpoint checkpoint) throws IOException {
-        for (long i = 0; i < checkpoint.readRows(); i++) {
-            SourceRow row = in.next();
-            if (row == null) {
-                return false;
-            }
-            digest(row);
-        }
-        return fingerprint == checkpoint.fingerprint();
+        return fingerprint.skipTo(in, checkpoint);
     }
 
     /** Returns a batch without rows at the end of the file. */
@@ -71,7 +63,7 @@ final class BatchReader {
             if (row == null) {
                 break;
             }
-            sizeBytes += digest(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
+            sizeBytes += fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
             Object[] converted = new Object[fields.length];
             RejectedRow rejection = convert(row, converted);
             if (rejection == null) {
@@ -81,20 +73,7 @@ final class BatchReader {
                 rejected.add(rejection);
             }
         }
-        return new Batch(values, sources, rejected, fingerprint);
-    }
-
-    /** Adds a row to the fingerprint, and returns its length. */
-    private int digest(SourceRow row) {
-        int lengthChars = 0;
-        String[] values = row.values();
-        for (int i = 0; i < values.length; i++) {
-            if (values[i] != null) {
-                fingerprint = (Long.rotateLeft(fingerprint, 29) + values[i].hashCode()) * FINGERPRINT_FACTOR + i;
-                lengthChars += values[i].length();
-            }
-        }
-        return lengthChars;
+        return new Batch(values, sources, rejected, fingerprint.value());
     }
 
     private RejectedRow convert(SourceRow row, Object[] converted) {

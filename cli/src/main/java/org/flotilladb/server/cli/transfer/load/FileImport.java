@@ -69,13 +69,17 @@ public final class FileImport implements AutoCloseable {
             throw new CliException("line " + malformed.line() + ": " + malformed.problem() + "; correct it, or "
                     + COLLECT_ADVICE + ". Nothing was imported.");
         }
+        if (survey.rows() == 0) {
+            throw new CliException("the file has no rows (" + file.description() + "). If its header is a row, add"
+                    + " --no-header. Nothing was imported.");
+        }
         ImportPlan plan = new ImportPlan(connection, table, survey, options);
         plan.print(System.out);
         if (options.dryRun) {
             System.out.println("Nothing was imported (--dry-run).");
             return true;
         }
-        try (ImportJob job = new ImportJob(connection, "import " + file.source().fullName() + " into " + table)) {
+        try (ImportJob job = new ImportJob(connection, file.source(), " into " + table, this::beginsWith)) {
             decideOnUnfinishedJob(job, plan);
             loadOrExplain(job, plan);
             ImportCheckpoint end = job.committed();
@@ -85,6 +89,12 @@ public final class FileImport implements AutoCloseable {
                         + (options.errors == null ? "the error file of the earlier run" : options.errors));
             }
             return end.rejectedRows() == 0;
+        }
+    }
+
+    private boolean beginsWith(ImportCheckpoint checkpoint) throws IOException {
+        try (RowSource in = file.open()) {
+            return checkpoint.readRows() > 0 && new RowFingerprint().skipTo(in, checkpoint);
         }
     }
 
@@ -115,7 +125,7 @@ public final class FileImport implements AutoCloseable {
                 execute(plan.createSql());
             }
             List<TableColumn> columns = plan.createsTable() ? TableColumn.of(connection, table) : plan.columns();
-            BatchReader reader = new BatchReader(in, survey, plan, columns, job.maxBatchRows(table));
+            BatchReader reader = new BatchReader(in, plan, columns, job.maxBatchRows(table));
             if (!reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import java.util.Properties;
+import java.sql.Driver;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -15,6 +17,8 @@ import org.flotilladb.server.cli.transfer.format.SourceFile;
 
 /** Recognizes the file of an H2 database, and opens it read-only. Stateless. */
 public final class H2File {
+    static final String IN_USE = "another program has opened this database; stop it first";
+
     private static final String SUFFIX = ".mv.db";
     private static final String ENCRYPTED = "H2encrypt\n";
     private static final String PAGE_STORE = "-- H2 0.5/";
@@ -34,6 +38,10 @@ public final class H2File {
                 || file.name().endsWith(SUFFIX);
     }
 
+    static boolean isPageStore(SourceFile file) throws IOException {
+        return file.head().startsWith(PAGE_STORE) || file.name().endsWith(".h2.db");
+    }
+
     static Connection open(SourceFile file, ImportOptions options) throws IOException {
         checkFormat(file.head(), options);
         String path = file.path().toString();
@@ -48,20 +56,22 @@ public final class H2File {
         try {
             return openWhole(url, options);
         } catch (SQLException e) {
-            throw new CliException(
-                    switch (e.getErrorCode()) {
-                        case WRONG_USER_OR_PASSWORD -> "H2 rejects the login; add --h2-user and --h2-password";
-                        case DATABASE_IN_USE -> "another program has opened this database; stop it first";
-                        default ->
-                            "H2 cannot open the file: " + ErrorFormatter.of(e)
-                                    + "; if its URL had settings, add them with --h2-settings";
-                    },
-                    e);
+            throw cannotOpen(e, "if its URL had settings, add them with --h2-settings; if it is older than H2 2.2, add --h2-jar");
         }
     }
 
+    static CliException cannotOpen(SQLException e, String advice) {
+        return new CliException(
+                switch (e.getErrorCode()) {
+                    case WRONG_USER_OR_PASSWORD -> "H2 rejects the login; add --h2-user and --h2-password";
+                    case DATABASE_IN_USE -> IN_USE;
+                    default -> "H2 cannot open the file: " + ErrorFormatter.of(e) + "; " + advice;
+                },
+                e);
+    }
+
     private static Connection openWhole(String url, ImportOptions options) throws SQLException {
-        Connection connection = logIn(url, options);
+        Connection connection = logIn(DriverManager.getDriver(url), url, options);
         List<String> skipped = SkippedDefinitions.of(connection);
         if (skipped.isEmpty()) {
             return connection;
@@ -76,16 +86,23 @@ public final class H2File {
                 + " from the file; add the settings of the application's URL with --h2-settings, such as MODE=MySQL");
     }
 
-    private static Connection logIn(String url, ImportOptions options) throws SQLException {
+    static Connection logIn(Driver driver, String url, ImportOptions options) throws SQLException {
         try {
-            return DriverManager.getConnection(url, options.h2User == null ? "sa" : options.h2User, options.h2Password);
+            return driver.connect(url, login(options.h2User == null ? "sa" : options.h2User, options));
         } catch (SQLException e) {
             if (options.h2User != null || e.getErrorCode() != WRONG_USER_OR_PASSWORD) {
                 throw e;
             }
             // A database that was created without a user has one with an empty name.
-            return DriverManager.getConnection(url, "", options.h2Password);
+            return driver.connect(url, login("", options));
         }
+    }
+
+    private static Properties login(String user, ImportOptions options) {
+        Properties login = new Properties();
+        login.setProperty("user", user);
+        login.setProperty("password", options.h2Password);
+        return login;
     }
 
     private static void checkFormat(String head, ImportOptions options) {
@@ -102,12 +119,15 @@ public final class H2File {
             throw new CliException(
                     "the file does not begin like a database of H2; it is damaged, or has another format");
         }
-        if (format != READABLE_FORMAT) {
-            String writer = format == 1 ? "H2 1.4 or older" : format == 2 ? "H2 2.0 or 2.1" : "A newer H2";
-            throw new CliException(writer + " has written this file, and only the files of H2 2.2 to 2.5 can be read."
-                    + " Write a script with the jar of that version: java -cp h2.jar org.h2.tools.Script -url"
-                    + " jdbc:h2:./NAME -user sa -script dump.sql. Then load it: flotilla shell URL -c \"RUNSCRIPT FROM"
-                    + " 'dump.sql'" + (format == 1 ? " FROM_1X" : "") + "\"");
+        if (format > READABLE_FORMAT) {
+            throw new CliException("a newer H2 than 2.5 has written this file; add --h2-jar with the jar of that version");
+        }
+        if (format < READABLE_FORMAT) {
+            String version = format == 1 ? "1.4.200" : "2.1.214";
+            throw new CliException((format == 1 ? "H2 1.4 or older" : "H2 2.0 or 2.1")
+                    + " has written this file, and only its jar can read it. Take the jar from the application, or fetch it:"
+                    + " mvn dependency:copy -Dartifact=com.h2database:h2:" + version + " -DoutputDirectory=lib"
+                    + " and add --h2-jar lib/h2-" + version + ".jar");
         }
     }
 }

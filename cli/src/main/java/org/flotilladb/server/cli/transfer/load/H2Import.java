@@ -30,7 +30,13 @@ public final class H2Import implements AutoCloseable {
     private final SourceFile file;
     private final ImportOptions options;
     private final long fingerprint;
-    private final Connection source;
+    /** What commit 537623e has stored as the fingerprint. */
+    private final long timeAndSize;
+
+    /** Null if the present H2 reads the file. */
+    private final OldH2File old;
+
+    private Connection source;
 
     public H2Import(SourceFile file, ImportOptions options) throws IOException {
         if (options.table != null
@@ -42,8 +48,14 @@ public final class H2Import implements AutoCloseable {
         }
         this.file = file;
         this.options = options;
-        this.fingerprint = 31 * Files.getLastModifiedTime(file.path()).toMillis() + file.sizeBytes();
-        this.source = H2File.open(file, options);
+        this.fingerprint = file.checksum();
+        this.timeAndSize = 31 * Files.getLastModifiedTime(file.path()).toMillis() + file.sizeBytes();
+        this.old = options.h2Jar == null ? null : new OldH2File(options);
+    }
+
+    /** Opens the file. It comes before {@link #run}, so that a wrong file creates no database. */
+    public void open() throws IOException {
+        source = old == null ? H2File.open(file, options) : old.convert(file);
     }
 
     /** Returns whether nothing was left out. */
@@ -57,6 +69,9 @@ public final class H2Import implements AutoCloseable {
                     + source.getMetaData().storesLowerCaseIdentifiers());
         }
         H2Definitions definitions = new H2Definitions(source);
+        if (old != null) {
+definitions.leftOut().addAll(old.leftOut());
+}
         List<TableName> tables = tables();
         System.out.println("File: H2 database, " + tables.size() + (tables.size() == 1 ? " table" : " tables"));
         if (options.dryRun) {
@@ -65,7 +80,7 @@ public final class H2Import implements AutoCloseable {
             }
             System.out.println("Nothing was imported (--dry-run).");
         } else {
-            try (ImportJob job = new ImportJob(target, "import " + file.fullName())) {
+            try (ImportJob job = new ImportJob(target, file, "", this::isOfThisFile)) {
                 copy(job, target, definitions, tables);
             }
         }
@@ -74,6 +89,10 @@ public final class H2Import implements AutoCloseable {
             definitions.leftOut().forEach(line -> System.out.println("  " + line));
         }
         return options.dryRun || definitions.leftOut().isEmpty();
+    }
+
+    private boolean isOfThisFile(ImportCheckpoint checkpoint) {
+        return checkpoint.fingerprint() == fingerprint || checkpoint.fingerprint() == timeAndSize;
     }
 
     private List<TableName> tables() throws SQLException {
@@ -122,7 +141,7 @@ public final class H2Import implements AutoCloseable {
         }
         boolean isUnfinished = !job.committed().equals(ImportCheckpoint.START);
         if (isUnfinished && !options.restart && !existing.isEmpty()) {
-            if (job.committed().fingerprint() != fingerprint || !hasCommittedRows(target, tables, job.committed())) {
+            if (!isOfThisFile(job.committed()) || !hasCommittedRows(target, tables, job.committed())) {
                 throw new CliException("the file or the imported tables have changed since job " + job.id()
                         + " was interrupted; drop these tables, and add --restart");
             }
@@ -230,7 +249,11 @@ public final class H2Import implements AutoCloseable {
     }
 
     @Override
-    public void close() throws SQLException {
-        source.close();
+    public void close() throws IOException, SQLException {
+        try (old) {
+if (source != null) {
+source.close();
+}
+}
     }
 }

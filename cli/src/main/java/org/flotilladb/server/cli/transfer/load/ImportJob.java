@@ -1,5 +1,8 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.server.cli.transfer.format.SourceFile;
+import java.io.IOException;
+import java.util.Map;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -36,13 +39,30 @@ final class ImportJob implements AutoCloseable {
     private ImportCheckpoint committed = ImportCheckpoint.START;
     private long printedNs = System.nanoTime();
 
-    /** Takes over the unfinished job with this description, if there is one. */
-    ImportJob(Connection connection, String description) throws SQLException {
+    /** Tells whether a checkpoint was taken in this file. */
+    interface ContentTest {
+        boolean fits(ImportCheckpoint checkpoint) throws IOException;
+    }
+
+    /**
+     * Takes over the unfinished job of this file, also if the file has moved. Otherwise it takes over one with the same path, so that the
+     * caller notices a change of the file.
+     *
+     * @param target the end of the description
+     */
+    ImportJob(Connection connection, SourceFile file, String target, ContentTest content) throws IOException, SQLException {
         this.connection = connection;
         this.jobs = connection.unwrap(DatabaseJobs.class);
         this.inserts = connection.unwrap(JobInserts.class);
-        this.description = description;
-        this.job = jobs.resume(JobKind.IMPORT, description);
+        this.description = "import " + file.fullName() + target;
+        String earlier = description;
+        for (Map.Entry<String, byte[]> each : jobs.unfinished(JobKind.IMPORT).entrySet()) {
+            boolean hasOtherPath = each.getKey().endsWith(target) && !each.getKey().equals(description);
+            if (hasOtherPath && content.fits(ImportCheckpoint.of(each.getValue()))) {
+                earlier = each.getKey();
+            }
+        }
+        this.job = jobs.resume(JobKind.IMPORT, earlier);
         if (job != null) {
             committed = ImportCheckpoint.of(job.checkpoint());
         }

@@ -193,6 +193,12 @@ final class ImportPlan {
         return mappings.stream().map(Mapping::column).toList();
     }
 
+    /** Throws if the values of the field are ambiguous for this column. */
+    ValueConverter converter(int field, TableColumn column) {
+        return new ValueConverter(survey, field, column, other -> !createsTable
+                && mappings.stream().anyMatch(each -> each.field == other && !ValueConverter.isNumber(each.column)));
+    }
+
     String createSql() {
         return mappings.stream()
                         .map(each -> SqlNames.quoted(each.column.name()) + " " + each.typeSql)
@@ -203,7 +209,7 @@ final class ImportPlan {
     /** Throws if values are ambiguous, before it prints anything. */
     void print(PrintStream out) {
         List<String> remarks = mappings.stream()
-                .map(each -> each.remark + new ValueConverter(survey, each.field, each.column).notation())
+                .map(each -> each.remark + converter(each.field, each.column).notation())
                 .toList();
         int nameWidth = mappings.stream()
                 .mapToInt(each -> each.column.name().length())

@@ -16,7 +16,7 @@ import org.flotilladb.server.cli.common.SqlNames;
  * @param type the name of the type in upper case, without parameters
  * @param precision the limit of the characters, digits or bits
  * @param scale the digits of the fraction of a number or a second
- * @param elementType for an array, the type of its innermost elements; otherwise empty
+ * @param parts the element of an array, or the fields of a row; otherwise empty
  * @param isRequired whether an INSERT must give it a value
  */
 public record TableColumn(
@@ -24,7 +24,7 @@ public record TableColumn(
         String type,
         long precision,
         int scale,
-        String elementType,
+        List<TableColumn> parts,
         boolean isIdentity,
         boolean isComputed,
         boolean isRequired) {
@@ -35,10 +35,9 @@ public record TableColumn(
                 IS_NULLABLE, COALESCE(COLUMN_DEFAULT, DOMAIN_NAME), DTD_IDENTIFIER
             FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION""";
 
-    /** H2 adds an underscore to the identifier for each dimension. */
-    private static final String ELEMENT_QUERY = """
-            SELECT DATA_TYPE FROM INFORMATION_SCHEMA.ELEMENT_TYPES WHERE OBJECT_SCHEMA = ? AND OBJECT_NAME = ?
-                AND RTRIM(DTD_IDENTIFIER, '_') = ? ORDER BY DTD_IDENTIFIER DESC""";
+    private static final String PARTS_QUERY = """
+            SELECT %s, DATA_TYPE, COALESCE(CHARACTER_MAXIMUM_LENGTH, NUMERIC_PRECISION), COALESCE(NUMERIC_SCALE, DATETIME_PRECISION),
+                DTD_IDENTIFIER FROM INFORMATION_SCHEMA.%s WHERE OBJECT_SCHEMA = ? AND OBJECT_NAME = ? AND OBJECT_TYPE = 'TABLE' AND %s""";
 
     /** Returns the columns of a table in their order, including invisible ones. */
     public static List<TableColumn> of(Connection connection, TableName table) throws SQLException {
@@ -57,7 +56,7 @@ public record TableColumn(
                             type,
                             row.getLong(3),
                             row.getInt(4),
-                            type.equals("ARRAY") ? elementType(connection, table, row.getString(9)) : "",
+                            parts(connection, table, type, row.getString(9)),
                             isIdentity,
                             isComputed,
                             needsValue && !isIdentity && !isComputed));
@@ -67,21 +66,35 @@ public record TableColumn(
         return columns;
     }
 
-    private static String elementType(Connection connection, TableName table, String identifier) throws SQLException {
-        try (PreparedStatement query = connection.prepareStatement(ELEMENT_QUERY)) {
+    private static List<TableColumn> parts(Connection connection, TableName table, String type, String identifier)
+            throws SQLException {
+        List<TableColumn> parts = new ArrayList<>();
+        if (!type.equals("ARRAY") && !type.equals("ROW")) {
+            return parts;
+        }
+        String sql = type.equals("ARRAY")
+                ? PARTS_QUERY.formatted("''", "ELEMENT_TYPES", "COLLECTION_TYPE_IDENTIFIER = ?")
+                : PARTS_QUERY.formatted("FIELD_NAME", "FIELDS", "ROW_IDENTIFIER = ? ORDER BY ORDINAL_POSITION");
+        try (PreparedStatement query = connection.prepareStatement(sql)) {
             query.setString(1, table.schema());
             query.setString(2, table.name());
             query.setString(3, identifier);
             try (ResultSet row = query.executeQuery()) {
-                return row.next() ? row.getString(1).toUpperCase(Locale.ROOT) : "";
+                while (row.next()) {
+                    String partType = row.getString(2).toUpperCase(Locale.ROOT);
+                    List<TableColumn> inner = parts(connection, table, partType, row.getString(5));
+                    parts.add(new TableColumn(
+                            row.getString(1), partType, row.getLong(3), row.getInt(4), inner, false, false, false));
+                }
             }
         }
+        return parts;
     }
 
     /** Describes a column that does not exist yet. It has only a name and a type. */
     public static TableColumn planned(String name, String typeSql) {
         String type = typeSql.replaceAll("\\(.*\\)", "").replace("VARCHAR", "CHARACTER VARYING");
-        return new TableColumn(name, type, 0, 0, "", false, false, false);
+        return new TableColumn(name, type, 0, 0, List.of(), false, false, false);
     }
 
     public static String sqlList(List<TableColumn> columns) {

@@ -1,5 +1,9 @@
 package org.flotilladb.server.cli.transfer.types;
 
+import java.util.regex.Pattern;
+import java.util.Locale;
+import java.util.List;
+import java.util.HashMap;
 import java.math.BigDecimal;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -26,6 +30,8 @@ final class ColumnProfile {
     }
 
     private static final int MICROSECOND_NS = 1000;
+    private static final List<String> DATE_PARTS = List.of("first", "second", "third");
+    private static final Pattern IP_ADDRESS = Pattern.compile("\\d{1,3}(\\.([01]\\d\\d|2[0-4]\\d|25[0-5])){3}");
 
     /** The first notation has a decimal point, the second a decimal comma. */
     final NotationVote decimalMark = new NotationVote();
@@ -40,6 +46,18 @@ final class ColumnProfile {
 
     final int[] fractionDigits = new int[2];
 
+    /** For each notation. */
+    final NumberStyle[] numberStyles = {new NumberStyle(), new NumberStyle()};
+
+    /** The dates and truth values that are written in another way than an earlier one. */
+    final ValueTally otherSpellings = new ValueTally();
+
+    private final Map<String, String> spellings = new HashMap<>();
+    private long addresses;
+
+    /** Whether a date with slashes or hyphens has two meanings. With points, the day is first unless something shows otherwise. */
+    boolean hasOpenDateOrder;
+
     boolean hasCommaInNumber;
     boolean exceedsLong;
     boolean hasTimeOfDay;
@@ -51,6 +69,11 @@ final class ColumnProfile {
 
     boolean hasValues() {
         return families.values().stream().anyMatch(ValueTally::any);
+    }
+
+    /** Whether all numbers could be addresses such as 192.168.100.200. */
+    boolean hasOnlyAddresses() {
+        return addresses == of(Family.NUMBER).count();
     }
 
     void add(long line, String value, SourceRow.Kind kind) {
@@ -68,16 +91,22 @@ final class ColumnProfile {
             return kind == SourceRow.Kind.STRING ? Family.TEXT : number;
         }
         if (value.equalsIgnoreCase("true") || value.equalsIgnoreCase("false")) {
+            spelled(line, value, value.toLowerCase(Locale.ROOT), value);
             return kind == SourceRow.Kind.STRING ? Family.TEXT : Family.BOOLEAN;
         }
         Temporal time = DateTimeText.parse(value, true);
         if (DateTimeText.dependsOnOrder(value)) {
             Temporal monthFirst = DateTimeText.parse(value, false);
             dateOrder.add(line, value, time, monthFirst);
+            hasOpenDateOrder |= time != null && monthFirst != null && !time.equals(monthFirst)
+                    && value.charAt(NumberText.afterDigits(value, 0)) != '.';
             time = time == null ? monthFirst : time;
         }
         if (time == null) {
             return Family.TEXT;
+        }
+        if (!(time instanceof LocalTime)) {
+            spelledDate(line, value);
         }
         if (time instanceof LocalDate) {
             return Family.DATE;
@@ -91,9 +120,39 @@ final class ColumnProfile {
         return time instanceof OffsetDateTime ? Family.DATE_WITH_ZONE : Family.DATE;
     }
 
+    /** Compares the three parts of a date and the marks between them with those of earlier dates. */
+    private void spelledDate(long line, String value) {
+        int at = 0;
+        for (String part : DATE_PARTS) {
+            int start = at;
+            at = NumberText.afterDigits(value, start);
+            int digits = at - start;
+            while (digits == 0 && at < value.length() && Character.isLetter(value.charAt(at))) {
+                at++;
+            }
+            int mark = at;
+            while (!part.equals("third") && !Character.isLetterOrDigit(value.charAt(at))) {
+                at++;
+            }
+            spelled(line, value, part, (digits == 0 ? "name" : digits == 4 ? "year" : "number") + value.substring(mark, at));
+            if (digits == 1 || (digits == 2 && value.charAt(start) == '0')) {
+                spelled(line, value, part + " below ten", digits == 1 ? "without zero" : "with zero");
+            }
+        }
+    }
+
+    private void spelled(long line, String value, String subject, String spelling) {
+        if (!spelling.equals(spellings.computeIfAbsent(subject, first -> spelling))) {
+            otherSpellings.add(line, value);
+        }
+    }
+
     /** Returns null if the value is not a number. */
     private Family number(long line, String value, boolean isLiteral) {
         if (NumberText.isSmallInteger(value)) {
+            for (int i = 0; i < numberStyles.length && !isLiteral; i++) {
+                numberStyles[i].addSmallInteger(line, value);
+            }
             return NumberText.looksLikeCode(value) ? Family.CODE : small(value);
         }
         String withPoint = NumberText.plain(value, '.');
@@ -103,8 +162,9 @@ final class ColumnProfile {
         }
         decimalMark.add(line, value, withPoint, withComma);
         hasCommaInNumber |= value.indexOf(',') >= 0;
-        measure(withPoint, 0);
-        measure(withComma, 1);
+        addresses += withPoint == null && IP_ADDRESS.matcher(value).matches() ? 1 : 0;
+        measure(line, isLiteral ? null : value, withPoint, 0);
+        measure(line, isLiteral ? null : value, withComma, 1);
         return !isLiteral && NumberText.looksLikeCode(withPoint != null ? withPoint : withComma)
                 ? Family.CODE
                 : Family.NUMBER;
@@ -116,11 +176,15 @@ final class ColumnProfile {
         return Family.NUMBER;
     }
 
-    private void measure(String plain, int notation) {
+    /** @param value null for a number of JSON, whose syntax says that only its value matters */
+    private void measure(long line, String value, String plain, int notation) {
         if (plain == null) {
             return;
         }
         BigDecimal number = new BigDecimal(plain);
+        if (value != null) {
+            numberStyles[notation].add(line, value, plain, number);
+        }
         int digits = number.precision() - number.scale();
         integerDigits[notation] = Math.max(integerDigits[notation], digits);
         fractionDigits[notation] = Math.max(fractionDigits[notation], number.scale());

@@ -50,11 +50,11 @@ final class DateTimeText {
         }
     }
 
-    /** Whether the text begins like 01/02/2024. With points, the day is first in all countries. */
+    /** Whether the text begins like 01/02/2024. */
     static boolean dependsOnOrder(String text) {
         int end = NumberText.afterDigits(text, 0);
         return (end == 1 || end == 2)
-                && (text.startsWith("/", end) || text.startsWith("-", end))
+                && (text.startsWith("/", end) || text.startsWith("-", end) || text.startsWith(".", end))
                 && NumberText.afterDigits(text, end + 1) > end + 1;
     }
 
@@ -101,7 +101,7 @@ final class DateTimeText {
         boolean hasName = NumberText.afterDigits(text, at) == at;
         int second = hasName ? monthName() : mark == ' ' ? INVALID : number(1, 2);
         int year = skip(mark) ? number(4, 4) : INVALID;
-        return hasName || mark == '.' || isDayFirst ? of(year, second, first) : of(year, first, second);
+        return hasName || isDayFirst ? of(year, second, first) : of(year, first, second);
     }
 
     private static LocalDate of(int year, int month, int day) {

@@ -1,5 +1,8 @@
 package org.flotilladb.server.cli.transfer.types;
 
+import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import java.util.function.IntPredicate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -127,8 +130,12 @@ public final class FileSurvey {
 
     // ---- notations --------------------------------------------------------------------------------------------------
 
-    /** Throws if the file does not show the decimal mark of a column. */
-    boolean hasDecimalComma(int column) {
+    /**
+     * Throws if the file does not show the decimal mark of a column.
+     *
+     * @param isText whether the table takes a column as text. Its commas then decide nothing
+     */
+    boolean hasDecimalComma(int column, IntPredicate isText) {
         ColumnProfile profile = profiles.get(column);
         NotationVote vote = profile.decimalMark;
         if (options.decimalMark != null) {
@@ -138,23 +145,28 @@ public final class FileSurvey {
             return vote.prefersSecond();
         }
         if (!vote.isMixed()) {
-            if (!profile.hasCommaInNumber && !file.suggestsDecimalComma() && !showsDecimalComma()) {
+            if (!profile.hasCommaInNumber && !file.suggestsDecimalComma() && !showsDecimalComma(isText)) {
                 return false;
             }
-            if (showsDecimalPoint() != showsDecimalComma()) {
-                return showsDecimalComma();
+            if (showsDecimalPoint(isText) != showsDecimalComma(isText)) {
+                return showsDecimalComma(isText);
             }
         }
         throw ambiguous(column, vote, "a fraction or thousands; add --decimal point or --decimal comma");
     }
 
-    private boolean showsDecimalPoint() {
-        return profiles.stream().anyMatch(other -> isNumeric(other) && other.decimalMark.onlyFirst.any());
+    private boolean showsDecimalPoint(IntPredicate isText) {
+        return numericColumns(isText).anyMatch(other -> other.decimalMark.onlyFirst.any());
     }
 
-    private boolean showsDecimalComma() {
-        return profiles.stream()
-                .anyMatch(other -> isNumeric(other) && other.hasCommaInNumber && other.decimalMark.onlySecond.any());
+    private boolean showsDecimalComma(IntPredicate isText) {
+        return numericColumns(isText).anyMatch(other -> other.hasCommaInNumber && other.decimalMark.onlySecond.any());
+    }
+
+    private Stream<ColumnProfile> numericColumns(IntPredicate isText) {
+        return IntStream.range(0, profiles.size())
+                .filter(column -> isNumeric(profiles.get(column)) && !isText.test(column))
+                .mapToObj(profiles::get);
     }
 
     /** A text column with a few values like 1,2 says nothing about numbers. */
@@ -168,7 +180,7 @@ public final class FileSurvey {
         if (options.dateOrder != null) {
             return options.dateOrder == NotationOptions.DateOrder.MDY;
         }
-        if (vote.isUndecided()) {
+        if (vote.isUndecided() && (vote.isMixed() || profiles.get(column).hasOpenDateOrder)) {
             throw ambiguous(column, vote, "day/month or month/day; add --date-order dmy or --date-order mdy");
         }
         return vote.prefersSecond();
@@ -201,6 +213,9 @@ public final class FileSurvey {
         if (other != null) {
             return text(other);
         }
+        if (profile.otherSpellings.any()) {
+            return unlike(profile.otherSpellings);
+        }
         String fraction = profile.hasNanoseconds ? "(9)" : "(6)";
         return switch (family) {
             case NUMBER -> numberType(column, profile);
@@ -221,6 +236,10 @@ public final class FileSurvey {
         return new ChosenType("VARCHAR", "text, because " + cause.example());
     }
 
+    private static ChosenType unlike(ValueTally cause) {
+        return new ChosenType("VARCHAR", "text, because " + cause.example() + ", in another format than an earlier value");
+    }
+
     private ChosenType dateType(int column, String sql) {
         NotationVote vote = profiles.get(column).dateOrder;
         boolean isMonthFirst = vote.isMixed() ? vote.prefersSecond() : hasMonthFirst(column);
@@ -232,11 +251,18 @@ public final class FileSurvey {
         if (options.decimalMark == null && vote.isMixed()) {
             return text(vote.against(vote.prefersSecond()));
         }
-        boolean hasComma = hasDecimalComma(column);
-        // Without a sign of decimal commas, 192.168.100.200 is not a number.
-        boolean isDoubtful = hasComma && !file.suggestsDecimalComma() && !showsDecimalComma();
+        if (profile.hasOnlyAddresses()) {
+            return text(vote.onlySecond);
+        }
+        boolean hasComma = hasDecimalComma(column, other -> false);
+        // Without a sign of decimal commas, 1.234.567 is not a number.
+        boolean isDoubtful = hasComma && !file.suggestsDecimalComma() && !showsDecimalComma(other -> false);
         if (options.decimalMark == null && isDoubtful) {
             return text(vote.onlySecond);
+        }
+        ValueTally contradictions = profile.numberStyles[hasComma ? 1 : 0].contradictions;
+        if (contradictions.any()) {
+            return unlike(contradictions);
         }
         int scale = profile.fractionDigits[hasComma ? 1 : 0];
         int precision = profile.integerDigits[hasComma ? 1 : 0] + scale;

@@ -1,5 +1,10 @@
 package org.flotilladb.server.cli.transfer.types;
 
+import java.util.Arrays;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import java.sql.Types;
+import java.util.function.IntPredicate;
+import java.util.List;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
@@ -34,6 +39,7 @@ public final class ValueConverter {
         BINARY,
         JSON,
         ARRAY,
+        ROW,
         /** The database converts the text. */
         OTHER
     }
@@ -50,14 +56,19 @@ public final class ValueConverter {
     private final char decimalMark;
     private final boolean isMonthFirst;
     private final String notation;
+    private final List<ValueConverter> parts;
 
-    /** Throws if the values of the file are ambiguous for this type. */
-    public ValueConverter(FileSurvey survey, int field, TableColumn column) {
+    /**
+     * Throws if the values of the file are ambiguous for this type.
+     *
+     * @param isText whether the table takes another field as text
+     */
+    public ValueConverter(FileSurvey survey, int field, TableColumn column, IntPredicate isText) {
+        this.parts = partsOf(column);
         this.column = column;
         this.target = target(column.type());
-        boolean isNumber = target == Target.INTEGER || target == Target.DECIMAL || target == Target.FLOAT;
         boolean isDate = target == Target.DATE || target == Target.TIMESTAMP || target == Target.TIMESTAMP_WITH_ZONE;
-        this.decimalMark = isNumber && survey.hasDecimalComma(field) ? ',' : '.';
+        this.decimalMark = isNumber(column) && survey.hasDecimalComma(field, isText) ? ',' : '.';
         this.isMonthFirst = isDate && survey.hasMonthFirst(field);
         if (isDate && survey.profile(field).dateOrder.matters()) {
             this.notation = isMonthFirst ? "month first" : "day first";
@@ -65,6 +76,25 @@ public final class ValueConverter {
             this.notation =
                     decimalMark == ',' && survey.profile(field).decimalMark.matters() ? "decimal comma" : "";
         }
+    }
+
+    /** Converts an element or a field. These are JSON, so they have one notation. */
+    private ValueConverter(TableColumn part) {
+        this.parts = partsOf(part);
+        this.column = part;
+        this.target = target(part.type());
+        this.decimalMark = '.';
+        this.isMonthFirst = false;
+        this.notation = "";
+    }
+
+    private static List<ValueConverter> partsOf(TableColumn column) {
+        return column.parts().stream().map(ValueConverter::new).toList();
+    }
+
+    public static boolean isNumber(TableColumn column) {
+        Target target = target(column.type());
+        return target == Target.INTEGER || target == Target.DECIMAL || target == Target.FLOAT;
     }
 
     private static Target target(String type) {
@@ -75,7 +105,7 @@ public final class ValueConverter {
             case "REAL", "DOUBLE PRECISION", "DECFLOAT" -> Target.FLOAT;
             case "TIMESTAMP WITH TIME ZONE" -> Target.TIMESTAMP_WITH_ZONE;
             case "BINARY", "BINARY VARYING", "BINARY LARGE OBJECT", "JAVA_OBJECT" -> Target.BINARY;
-            case "BOOLEAN", "DATE", "TIME", "TIMESTAMP", "JSON", "ARRAY" -> Target.valueOf(type);
+            case "BOOLEAN", "DATE", "TIME", "TIMESTAMP", "JSON", "ARRAY", "ROW" -> Target.valueOf(type);
             default -> Target.OTHER;
         };
     }
@@ -109,7 +139,7 @@ public final class ValueConverter {
             case DECIMAL -> decimal(text, mark);
             case FLOAT -> floating(text, mark);
             case BOOLEAN -> truth(text);
-            case ARRAY -> array(text);
+            case ARRAY, ROW -> composite(text);
             default -> temporal(text);
         };
     }
@@ -220,20 +250,37 @@ public final class ValueConverter {
         }
     }
 
-    /** H2 parses bytes as JSON, and takes a text as a string of JSON. */
+    /** H2 parses bytes as JSON. The elements of an array must have one type, so a string becomes bytes too. */
     private static Object json(String value, SourceRow.Kind kind) {
-        if (kind == SourceRow.Kind.STRING) {
-            return value;
-        }
-        return value.isEmpty() ? null : value.getBytes(StandardCharsets.UTF_8);
+        String json = kind == SourceRow.Kind.STRING ? '"' + new String(JsonStringEncoder.getInstance().quoteAsString(value)) + '"' : value;
+        return json.isEmpty() ? null : json.getBytes(StandardCharsets.UTF_8);
     }
 
-    private Object[] array(String text) {
-        boolean hasBytes = target(column.elementType()) == Target.BINARY;
-        Object[] elements = JsonRows.array(text, element -> hasBytes ? bytes(element) : element);
-        if (elements == null) {
-            throw new InvalidValueException(text, "is not an array like [1, 2] or [\"a\", \"b\"]");
+    private Object composite(String text) {
+        SourceRow items = JsonRows.elements(text);
+        if (items == null || (target == Target.ROW && items.values().length != parts.size())) {
+            throw new InvalidValueException(
+                    text,
+                    target == Target.ROW
+                            ? "is not a JSON array with the " + parts.size() + " fields of the row"
+                            : "is not an array like [1, 2] or [\"a\", \"b\"]");
         }
-        return elements;
+        Object[] values = new Object[items.values().length];
+        for (int i = 0; i < values.length; i++) {
+            ValueConverter part = parts.get(target == Target.ROW ? i : 0);
+            values[i] = items.value(i) == null ? null : part.convertPart(items.value(i), items.kind(i));
+        }
+        return target == Target.ARRAY ? values : Arrays.asList(values);
+    }
+
+    private Object convertPart(String value, SourceRow.Kind kind) {
+        if (target == Target.TEXT && kind == SourceRow.Kind.NESTED) {
+            throw new InvalidValueException(value, "is nested more deeply than the column");
+        }
+        boolean isDate = target == Target.DATE || target == Target.TIMESTAMP || target == Target.TIMESTAMP_WITH_ZONE;
+        if (isDate && DateTimeText.dependsOnOrder(value)) {
+            throw new InvalidValueException(value, "is not a date like 2024-01-31");
+        }
+        return convert(value, kind);
     }
 }

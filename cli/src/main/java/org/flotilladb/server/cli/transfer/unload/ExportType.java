@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.unload;
 
+import java.util.Locale;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Types;
@@ -18,7 +19,9 @@ enum ExportType {
     BINARY,
     JSON,
     /** An array, as JSON. */
-    ARRAY;
+    ARRAY,
+    /** A row, as a JSON array of its fields. */
+    ROW;
 
     static ExportType of(ResultSetMetaData columns, int column) throws SQLException {
         return switch (columns.getColumnType(column)) {
@@ -31,7 +34,10 @@ enum ExportType {
             case Types.BINARY, Types.VARBINARY, Types.LONGVARBINARY, Types.BLOB, Types.JAVA_OBJECT ->
                 columns.getColumnTypeName(column).equalsIgnoreCase("UUID") ? TEXT : BINARY;
             case Types.ARRAY -> ARRAY;
-            default -> columns.getColumnTypeName(column).equalsIgnoreCase("JSON") ? JSON : TEXT;
+            default -> {
+                String name = columns.getColumnTypeName(column).toUpperCase(Locale.ROOT);
+                yield name.equals("JSON") ? JSON : name.startsWith("ROW(") ? ROW : TEXT;
+            }
         };
     }
 }

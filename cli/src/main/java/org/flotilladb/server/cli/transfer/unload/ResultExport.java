@@ -26,6 +26,7 @@ public final class ResultExport {
     private final ResultSet result;
     private final String[] names;
     private final ExportType[] types;
+    private long jsonNulls;
 
     public ResultExport(ResultSet result) throws SQLException {
         this.result = result;
@@ -73,7 +74,7 @@ public final class ResultExport {
                     }
                 }
             }
-            case ARRAY -> {
+            case ARRAY, ROW -> {
                 StringWriter text = new StringWriter();
                 try (JsonGenerator json = JSON.createGenerator(text)) {
                     writeValue(json, result, type, column);
@@ -110,10 +111,14 @@ public final class ResultExport {
         return rows;
     }
 
-    private static void writeValue(JsonGenerator json, ResultSet row, ExportType type, int column)
+    private void writeValue(JsonGenerator json, ResultSet row, ExportType type, int column)
             throws IOException, SQLException {
         if (type == ExportType.ARRAY) {
             writeArray(json, row.getArray(column));
+            return;
+        }
+        if (type == ExportType.ROW) {
+            writeRow(json, row.getObject(column, ResultSet.class));
             return;
         }
         if (type == ExportType.LONG_TEXT || type == ExportType.BINARY) {
@@ -132,6 +137,7 @@ public final class ResultExport {
         } else if (type == ExportType.BOOLEAN) {
             json.writeBoolean(row.getBoolean(column));
         } else if (type == ExportType.JSON || (type == ExportType.NUMBER && isFinite(text))) {
+            jsonNulls += text.equals("null") ? 1 : 0;
             json.writeRawValue(text);
         } else {
             json.writeString(text);
@@ -143,7 +149,7 @@ public final class ResultExport {
         return Character.isDigit(number.charAt(number.length() - 1));
     }
 
-    private static void writeArray(JsonGenerator json, Array array) throws IOException, SQLException {
+    private void writeArray(JsonGenerator json, Array array) throws IOException, SQLException {
         if (array == null) {
             json.writeNull();
             return;
@@ -156,6 +162,26 @@ public final class ResultExport {
             }
         }
         json.writeEndArray();
+    }
+
+    private void writeRow(JsonGenerator json, ResultSet fields) throws IOException, SQLException {
+        if (fields == null) {
+            json.writeNull();
+            return;
+        }
+        json.writeStartArray();
+        try (fields) {
+            fields.next();
+            for (int i = 1; i <= fields.getMetaData().getColumnCount(); i++) {
+                writeValue(json, fields, ExportType.of(fields.getMetaData(), i), i);
+            }
+        }
+        json.writeEndArray();
+    }
+
+    /** The number of JSON values {@code null} that were written like NULL. */
+    public long jsonNulls() {
+        return jsonNulls;
     }
 
     private static Reader stream(ResultSet row, ExportType type, int column) throws SQLException {

@@ -43,7 +43,7 @@ class FileSurveyTest {
         FileSurvey survey = survey(values);
         String type = TableColumn.planned("c", survey.type(0).sql()).type();
         ValueConverter converter =
-                new ValueConverter(survey, 0, new TableColumn("c", type, 38, 6, "", false, false, false));
+                new ValueConverter(survey, 0, new TableColumn("c", type, 38, 6, List.of(), false, false, false), other -> false);
         return values.stream()
                 .map(value -> converter.convert(value, SourceRow.Kind.FIELD))
                 .toList();
@@ -62,17 +62,51 @@ class FileSurveyTest {
             192.168.100.200                   | VARCHAR
             1.5 & 1,5                         | VARCHAR
             TRUE & false                      | BOOLEAN
-            2024-01-31 & 1 Feb 2024           | DATE
+            TRUE & true                       | VARCHAR
+            1.1 & 1.10                        | VARCHAR
+            1 & 1.0                           | VARCHAR
+            1.50 & 2.25 & 3.00                | NUMERIC(38, 2)
+            1.0 & 2.25 & 1.0E-5               | NUMERIC(38, 6)
+            1000 & 1e+3                       | VARCHAR
+            1234567 & 1,234,567               | VARCHAR
+            +1.5 & 1.5                        | VARCHAR
+            +1.5 & -1.5                       | NUMERIC(38, 1)
+            .5 & 0.5                          | VARCHAR
+            0 & -0                            | VARCHAR
+            1.2.2024 & 1.02.2024              | VARCHAR
+            9.2.2024 & 10.12.2024             | DATE
+            2024-01-31 & 1 Feb 2024           | VARCHAR
             2024-01-31 & 2024-02-30           | VARCHAR
             31/01/2024 & 01/31/2024           | VARCHAR
             31.01.24                          | VARCHAR
-            2024-01-31 & 1/31/2024 1:05 PM    | TIMESTAMP(6)
+            1/30/2024 & 1/31/2024 1:05 PM     | TIMESTAMP(6)
             2024-01-31T10:00:00.123456789Z    | TIMESTAMP(9) WITH TIME ZONE
             2024-01-31 & 2024-01-31T10:00Z    | VARCHAR
             10:00:01                          | TIME(6)
             """)
     void typeHoldsAllValues(String values, String type) throws IOException {
         assertEquals(type, survey(List.of(values.split(" & ", -1))).type(0).sql());
+    }
+
+    @Test
+    void differentTextsOfATypedColumnAreDifferentNumbers() throws IOException {
+        long seed = Long.getLong("flotilla.seed", 1);
+        Random random = new Random(seed);
+        List<String> formats = List.of("%.0f", "%.1f", "%.2f", "%,.1f", "%+.1f", "%.1e", "%.2e", "%s");
+        for (int round = 0; round < 300; round++) {
+            double number = List.of(0.0, -0.0, 0.5, 0.00001, 2.0, 1500.0, 2e7).get(random.nextInt(7));
+            List<String> texts = random.ints(2, 0, formats.size())
+                    .mapToObj(i -> String.format(Locale.ROOT, formats.get(i), number))
+                    .distinct()
+                    .toList();
+            if (!survey(texts).type(0).sql().equals("VARCHAR")) {
+                long numbers = texts.stream()
+                        .map(text -> new BigDecimal(text.replace(",", "")).stripTrailingZeros())
+                        .distinct()
+                        .count();
+                assertEquals(texts.size(), numbers, texts + ", seed " + seed);
+            }
+        }
     }
 
     @Test

@@ -1,0 +1,41 @@
+package org.flotilladb.server.cli.transfer.load;
+
+import java.io.IOException;
+import org.flotilladb.server.cli.transfer.format.RowSource;
+import org.flotilladb.server.cli.transfer.format.SourceRow;
+
+/** Identifies the first rows of a file by their values. Checkpoints store it. Used by one thread at a time. */
+final class RowFingerprint {
+    private static final long FACTOR = 0x9e3779b97f4a7c15L;
+
+    private long value;
+
+    long value() {
+        return value;
+    }
+
+    /** Reads the rows before a checkpoint. Returns false if they are not the rows that the import has read then. */
+    boolean skipTo(RowSource in, ImportCheckpoint checkpoint) throws IOException {
+        for (long i = 0; i < checkpoint.readRows(); i++) {
+            SourceRow row = in.next();
+            if (row == null) {
+                return false;
+            }
+            add(row);
+        }
+        return value == checkpoint.fingerprint();
+    }
+
+    /** Adds a row, and returns its length. */
+    int add(SourceRow row) {
+        int lengthChars = 0;
+        String[] values = row.values();
+        for (int i = 0; i < values.length; i++) {
+            if (values[i] != null) {
+                value = (Long.rotateLeft(value, 29) + values[i].hashCode()) * FACTOR + i;
+                lengthChars += values[i].length();
+            }
+        }
+        return lengthChars;
+    }
+}

@@ -1,0 +1,164 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.SqlTokens;
+import org.flotilladb.engine.SqlTokens.Token;
+import org.h2.engine.Mode;
+
+/**
+ * Corrects what H2 2 gets wrong in the script of an older H2: it would round decimals, and leave a view unusable that comes before its
+ * table. Stateless.
+ */
+public final class LegacyScript {
+    private static final Set<String> DECIMAL_TYPES = Set.of("DECIMAL", "NUMERIC", "DEC", "NUMBER");
+
+    /** The precision and scale that H2 1 writes for a decimal without limits. */
+    private static final Pattern UNLIMITED = Pattern.compile("\\(65535, ?32767\\)");
+
+    private static final Pattern CAST_END = Pattern.compile("\\s*[()]");
+    private static final int START_CHARS = 1000;
+
+    private LegacyScript() {}
+
+    /** Receives the corrected statements. */
+    public interface Sink {
+        /** @param hasRows whether the statement creates a table or its rows */
+        void accept(String sql, boolean hasRows) throws IOException, SQLException;
+    }
+
+    /** @param names those in the query */
+    private record View(String name, Set<String> names, String sql) {}
+
+    /**
+     * @param script returns null at its end
+     * @param isVersion1 whether a decimal without a precision has any scale, as in H2 1
+     */
+    public static void correct(Supplier<String> script, boolean isVersion1, Sink out) throws IOException, SQLException {
+        List<View> views = new ArrayList<>();
+        List<String> afterViews = new ArrayList<>();
+        for (String sql = script.get(); sql != null; sql = script.get()) {
+            if (isInsert(sql)) {
+                out.accept(sql, true);
+                continue;
+            }
+            List<Token> tokens = SqlTokens.of(sql, Mode.getRegular());
+            String corrected = isVersion1 ? withExactDecimals(sql, tokens) : sql;
+            if (SqlTokens.begins(tokens, "CREATE", "FORCE", "VIEW")) {
+                views.add(view(corrected, tokens));
+            } else if (!views.isEmpty() && mayUseView(tokens)) {
+                afterViews.add(corrected);
+            } else if (!tokens.isEmpty()) {
+                out.accept(corrected, tokens.size() > 2 && tokens.get(0).is("CREATE") && tokens.get(2).is("TABLE")
+                        && !tokens.get(1).is("LINKED"));
+            }
+        }
+        for (View view : inOrderOfUse(views)) {
+            out.accept(view.sql, false);
+        }
+        for (String sql : afterViews) {
+            out.accept(sql, false);
+        }
+    }
+
+    /** The rows are most of a script, and need no tokens. */
+    private static boolean isInsert(String sql) {
+        String start = sql.substring(0, Math.min(sql.length(), START_CHARS));
+        return SqlTokens.begins(SqlTokens.of(start, Mode.getRegular()), "INSERT");
+    }
+
+    private static boolean mayUseView(List<Token> tokens) {
+        return SqlTokens.begins(tokens, "GRANT")
+                || SqlTokens.begins(tokens, "COMMENT")
+                || SqlTokens.begins(tokens, "CREATE", "FORCE", "TRIGGER")
+                || SqlTokens.begins(tokens, "CREATE", "SYNONYM")
+                || (SqlTokens.begins(tokens, "ALTER", "TABLE")
+                        && SqlTokens.indexOutsideParentheses(tokens, "CHECK", 2) >= 0);
+    }
+
+    private static View view(String sql, List<Token> tokens) {
+        int name = tokens.size() > 5 && tokens.get(4).is(".") ? 5 : Math.min(3, tokens.size() - 1);
+        Set<String> names = tokens.stream().skip(name + 1L).map(Token::text).collect(Collectors.toSet());
+        return new View(tokens.get(name).text(), names, sql);
+    }
+
+    /** Puts each view after the views whose names it contains. */
+    private static List<View> inOrderOfUse(List<View> views) {
+        Map<String, List<View>> byName = views.stream().collect(Collectors.groupingBy(View::name));
+        List<View> ordered = new ArrayList<>();
+        Set<View> seen = new HashSet<>();
+        Deque<View> path = new ArrayDeque<>();
+        for (View view : views) {
+            if (seen.add(view)) {
+                path.push(view);
+            }
+            while (!path.isEmpty()) {
+                View used = path.element().names.stream()
+                        .flatMap(name -> byName.getOrDefault(name, List.of()).stream())
+                        .filter(other -> !seen.contains(other))
+                        .findFirst()
+                        .orElse(null);
+                if (used == null) {
+                    ordered.add(path.pop());
+                } else {
+                    seen.add(used);
+                    path.push(used);
+                }
+            }
+        }
+        return ordered;
+    }
+
+    /** DECFLOAT is the only type of H2 2 that holds decimals of any scale. */
+    private static String withExactDecimals(String sql, List<Token> tokens) {
+        String code = SqlScanner.code(sql);
+        StringBuilder corrected = new StringBuilder();
+        int copied = 0;
+        for (int i = 1; i < tokens.size(); i++) {
+            Token token = tokens.get(i);
+            int end = token.start() + token.text().length();
+            if (token.kind() != SqlTokens.Kind.WORD || !DECIMAL_TYPES.contains(token.text()) || !isType(code, tokens, i)) {
+                continue;
+            }
+            Matcher unlimited = UNLIMITED.matcher(code).region(end, code.length());
+            boolean hasLimits = i + 1 < tokens.size() && tokens.get(i + 1).is("(");
+            if (!hasLimits || unlimited.lookingAt()) {
+                corrected.append(sql, copied, token.start()).append("DECFLOAT");
+                copied = hasLimits ? unlimited.end() : end;
+            }
+        }
+        return corrected.append(sql, copied, sql.length()).toString();
+    }
+
+    /** Before 1.4.200 names have no quotes, so NUMBER may also be a column. */
+    private static boolean isType(String code, List<Token> tokens, int index) {
+        Token before = tokens.get(index - 1);
+        if (before.is("AS")) {
+            int end = tokens.get(index).start() + tokens.get(index).text().length();
+            return CAST_END.matcher(code).region(end, code.length()).lookingAt() || SqlTokens.begins(tokens, "CREATE", "DOMAIN");
+        }
+        // A column definition begins after a comma or a parenthesis, with the name and then the type.
+        int mark = before.start() - 1;
+        while (mark > 0 && Character.isWhitespace(code.charAt(mark))) {
+            mark--;
+        }
+        return tokens.size() > 2
+                && (tokens.get(1).is("TABLE") || tokens.get(2).is("TABLE"))
+                && before.isName()
+                && mark >= 0
+                && ",(".indexOf(code.charAt(mark)) >= 0
+                && code.substring(before.start(), tokens.get(index).start()).indexOf(',') < 0;
+    }
+}
