@@ -33,6 +33,10 @@ final class DumpColumn {
     /** The next value of the identity according to the dump, or null. */
     BigInteger nextValue;
 
+    /** The expression of a generated column that first receives the values of the dump, so that both can be compared. */
+    String uncheckedGeneration;
+
+    boolean hasValue;
     boolean hasNull;
     long zeroDateCount;
     long infinityCount;
@@ -41,7 +45,6 @@ final class DumpColumn {
 
     private final DumpDialect dialect;
     private final List<ColumnType> candidates;
-    private boolean hasValue;
 
     DumpColumn(String name, long line, SourceType source, DumpDialect dialect) {
         this.name = name;

@@ -26,6 +26,7 @@ public final class DumpLoader {
     private final DumpSource source;
     private final DumpSchema schema;
     private final SchemaWriter writer;
+    private final ViewWriter views;
     private final BiPredicate<String, String> queries;
     private final PrintStream err;
     /** By the numbers of the statements. The first reading finds them, because a statement may say so after its rows. */
@@ -50,7 +51,8 @@ public final class DumpLoader {
         this.queries = queries;
         this.err = err;
         schema = new DumpSchema(dialect, new TargetDatabase(connection));
-        writer = new SchemaWriter(schema);
+        views = new ViewWriter(schema);
+writer = new SchemaWriter(schema, views);
     }
 
     /** Loads the dump and prints the report. Prints the error and returns false if the load has failed. */
@@ -230,11 +232,11 @@ public final class DumpLoader {
         if (filled != null) {
             inserter.advance(filled);
         }
-        String sql = ExpressionTranslator.translate(statement.tokens(), schema, schema.currentSchema(), null);
+        String sql = ExpressionTranslator.translateToRun(statement.tokens(), schema, line);
         if (in.at("TRUNCATE") && !in.at("TRUNCATE", "TABLE")) {
             sql = "TRUNCATE TABLE" + sql.substring("TRUNCATE".length());
         }
-        writer.createViews(line);
+        views.create(line);
         schema.target.require("SET SCHEMA " + SqlNames.quoted(schema.currentSchema()), line);
         if (in.at("SELECT") || in.at("WITH") || in.at("VALUES")) {
             return queries.test(sql, where(line));

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli.dump;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +28,9 @@ final class DumpSchema {
     final Map<ObjectName, DumpTable> tables = new LinkedHashMap<>();
     final Map<ObjectName, DumpView> views = new LinkedHashMap<>();
     final Map<ObjectName, DumpSequence> sequences = new LinkedHashMap<>();
+    /** The names of the functions that the dump defines, in upper case. */
+    final Set<String> functions = new HashSet<>();
+
     /** The objects of the target database that the dump drops, with the line. */
     final Map<ObjectName, Long> dropLines = new LinkedHashMap<>();
     /** TABLE, VIEW or SEQUENCE for each object that the target database had before the load. */

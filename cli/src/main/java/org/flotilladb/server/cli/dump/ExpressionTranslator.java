@@ -4,6 +4,7 @@ import static org.flotilladb.server.cli.dump.syntax.DumpDialect.MYSQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.POSTGRESQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
 
+import java.util.Collection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,7 @@ import org.flotilladb.server.cli.dump.syntax.TokenCursor;
 
 /**
  * Translates expressions and queries token by token. The target database rejects what remains foreign to it. Throws
- * {@link DumpException} for a construct that H2 might accept with another meaning. Used by one thread.
+ * {@link DumpException} for a construct that has no translation, and notes a doubt about one that H2 might accept with another meaning. Used by one thread.
  */
 final class ExpressionTranslator {
     private static final int MAX_DEPTH = 100;
@@ -31,9 +32,18 @@ final class ExpressionTranslator {
     private static final Set<String> H2_KEYWORDS = Set.of(
             "KEY", "VALUE", "YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "MINUS", "QUALIFY", "ROWNUM", "TOP");
 
+    private static final Set<String> AFTER_SORT_KEY = Set.of(
+            ",", "LIMIT", "OFFSET", "FETCH", "FOR", "ROWS", "RANGE", "GROUPS");
+    private static final Set<String> BETWEEN_EXPRESSIONS = Set.of(
+            ",", "SELECT", "FROM", "WHERE", "ON", "AND", "OR", "GROUP", "HAVING", "ORDER", "UNION");
+    /** Their results are no plain texts or integers, whatever their operands are. */
+    private static final Set<String> OTHER_RESULTS = Set.of(
+            "/", "=", "<", ">", "<=", ">=", "<>", "IS", "TRUE", "FALSE", "AVG", "SQRT", "POWER", "EXP", "LN", "LOG", "RANDOM", "RAND",
+            "NOW", "CURRENT_TIMESTAMP", "NUMERIC", "DOUBLE", "REAL", "BOOLEAN", "EPOCH");
+    private static final Set<String> PATTERN_OPERATORS = Set.of("~", "~*", "!~", "!~*");
+    private static final Set<String> JOINING_FUNCTIONS = Set.of("CONCAT", "CONCAT_WS", "GROUP_CONCAT");
     private static final Set<String> SYMBOLS = Set.of(
-            ",", ".", "+", "-", "*", "/", "%", "=", "<", ">", "<=", ">=", "<>", "!=", "||", "[", "]", "~", "~*", "!~",
-            "!~*");
+            ",", ".", "+", "-", "*", "/", "%", "=", "<", ">", "<=", ">=", "<>", "!=", "||", "[", "]");
     private static final Map<String, String> OPERATORS = Map.of(
             "~~", "LIKE",
             "!~~", "NOT LIKE",
@@ -46,9 +56,17 @@ final class ExpressionTranslator {
     private final DumpDialect dialect;
     private final String scope;
     private final String valueColumn;
-    private int depth;
+    /** The tables whose columns the names may mean. */
+    private final Collection<DumpTable> tables;
 
-    private ExpressionTranslator(DumpSchema schema, String scope, String valueColumn) {
+    private int depth;
+    private String doubt;
+
+    /** @param doubt why the result may differ from that of the dialect, or null */
+    record Translation(String sql, String doubt) {}
+
+    private ExpressionTranslator(DumpSchema schema, String scope, String valueColumn, Collection<DumpTable> tables) {
+this.tables = tables;
         this.schema = schema;
         this.scope = scope;
         this.valueColumn = valueColumn;
@@ -59,13 +77,52 @@ final class ExpressionTranslator {
      * @param scope the schema of sequences whose names have none
      * @param valueColumn the column that replaces the word VALUE, or null
      */
-    static String translate(List<DumpToken> tokens, DumpSchema schema, String scope, String valueColumn) {
-        return new ExpressionTranslator(schema, scope, valueColumn).all(new TokenCursor(tokens, 0));
+    static Translation translate(
+            List<DumpToken> tokens, DumpSchema schema, String scope, String valueColumn, Collection<DumpTable> tables) {
+        ExpressionTranslator translator = new ExpressionTranslator(schema, scope, valueColumn, tables);
+        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubt);
+    }
+
+    /** Translates a statement or a value that runs during the load. The report receives a doubt. */
+    static String translateToRun(List<DumpToken> tokens, DumpSchema schema, long line) {
+        Translation result = translate(tokens, schema, schema.currentSchema(), null, schema.tables.values());
+        if (result.doubt != null) {
+            schema.report.changed(line, "a statement has run, but " + result.doubt);
+        }
+        return result.sql;
+    }
+
+    private void doubt(String construct) {
+        doubt = doubt != null ? doubt : construct + " may have another result in Flotilla";
+    }
+
+    /** The tokens are an operand that becomes text. */
+    private void checkText(List<DumpToken> operand) {
+        for (int i = 0; i < operand.size(); i++) {
+            DumpToken token = operand.get(i);
+            // The condition of a CASE is not its result.
+            while (token.is("WHEN") && i + 1 < operand.size() && !operand.get(i + 1).is("THEN")) {
+                i++;
+            }
+            String name = !token.isName() ? "" : valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
+            boolean differs = tables.stream()
+                    .map(table -> table.columns.get(name))
+                    .anyMatch(column -> column != null && !EqualMeanings.hasSameText(column.type(), dialect));
+            if (differs || token.isIn(OTHER_RESULTS)) {
+                doubt("the conversion of " + (differs ? name : "a computed value") + " to text");
+            }
+        }
     }
 
     private String all(TokenCursor in) {
         if (++depth > MAX_DEPTH) {
             throw new DumpException(in.line(), "an expression has more than " + MAX_DEPTH + " levels");
+        }
+        for (TokenCursor parts = new TokenCursor(in.rest(), in.line()); !parts.atEnd(); ) {
+            List<DumpToken> part = parts.until(BETWEEN_EXPRESSIONS);
+            if (new TokenCursor(part, 0).skipPast("||")) {
+                checkText(part);
+            }
         }
         StringBuilder sql = new StringBuilder();
         while (!in.atEnd()) {
@@ -92,8 +149,13 @@ final class ExpressionTranslator {
         if (in.at("(")) {
             return "(" + all(in.group()) + ")";
         }
-        if (in.accept("::")) {
-            return "::" + castType(in).sql();
+        if (in.at("::")) {
+            List<DumpToken> operand = in.lastOperand();
+            in.next();
+            return "::" + castType(in, operand).sql();
+        }
+        if (dialect == POSTGRESQL && in.accept("ORDER", "BY")) {
+            return "ORDER BY " + sortKeys(in);
         }
         DumpToken token = in.next();
         return switch (token.kind()) {
@@ -103,11 +165,26 @@ final class ExpressionTranslator {
         };
     }
 
-    private ColumnType castType(TokenCursor in) {
+    /** PostgreSQL sorts NULL above all values, and H2 below them. */
+    private String sortKeys(TokenCursor in) {
+        List<String> keys = new ArrayList<>();
+        do {
+            List<DumpToken> key = in.until(AFTER_SORT_KEY);
+            TokenCursor end = new TokenCursor(key, in.line());
+            String nulls = end.peek(key.size() - 2).is("NULLS") ? "" : end.peek(key.size() - 1).is("DESC") ? " NULLS FIRST" : " NULLS LAST";
+            keys.add(all(end) + nulls);
+        } while (in.accept(","));
+        return String.join(", ", keys);
+    }
+
+    private ColumnType castType(TokenCursor in, List<DumpToken> operand) {
         long line = in.line();
         SourceType type = schema.types.read(in);
         if (!type.known()) {
             throw new DumpException(line, "Flotilla has no type " + type.name());
+        }
+        if (type.candidates().get(0).family() == ColumnType.Family.TEXT) {
+            checkText(operand);
         }
         return type.candidates().get(0);
     }
@@ -150,6 +227,9 @@ final class ExpressionTranslator {
         if (token.is("/") && dialect == POSTGRESQL && in.peek().text().matches("\\d+\\.\\d*")) {
             return "* 1.0000000000000000 /";
         }
+        if (token.isIn(PATTERN_OPERATORS)) {
+            return token.text() + " " + pattern(in);
+        }
         if (token.isIn(SYMBOLS) && !(dialect == MYSQL && token.is("||"))) {
             return token.text();
         }
@@ -160,6 +240,19 @@ final class ExpressionTranslator {
         return operator;
     }
 
+    private String pattern(TokenCursor in) {
+        String pattern = dialect == POSTGRESQL && in.peek().isString() ? PostgresPattern.toJava(in.peek().text()) : null;
+        if (pattern == null) {
+            doubt("the regular expression");
+            return "";
+        }
+        in.next();
+        if (in.accept("::")) {
+            schema.types.read(in);
+        }
+        return ColumnType.toSql(pattern);
+    }
+
     private String name(DumpToken token, TokenCursor in) {
         boolean qualified = in.peek(-2).is(".");
         if (in.at(".") && !qualified) {
@@ -168,6 +261,9 @@ final class ExpressionTranslator {
                 // Functions of extensions have the schema of their extension.
                 in.next();
                 DumpToken function = in.name();
+                if (!token.text().equals("pg_catalog")) {
+                    refuseFunctionOfDump(function);
+                }
                 return in.at("(") ? function(function, in) : name(function, in);
             }
             // A table may have the name of its database.
@@ -178,10 +274,18 @@ final class ExpressionTranslator {
         if (valueColumn != null && token.is("VALUE")) {
             return SqlNames.quoted(valueColumn);
         }
-        if (token.kind() == DumpToken.Kind.NAME || qualified) {
+        if (in.at("(")) {
+            refuseFunctionOfDump(token);
+        }
+        // pg_dump puts quotes around functions such as left, whose names are keywords.
+        boolean isFunction = dialect == POSTGRESQL && in.at("(") && !in.peek(-2).is("INTO");
+        if ((token.kind() == DumpToken.Kind.NAME && !isFunction) || qualified) {
             return SqlNames.quoted(schema.name(token));
         }
-        if (in.at("(")) {
+        if (token.is("REGEXP") || token.is("RLIKE") || token.is("GLOB")) {
+            doubt(token.keyword());
+        }
+        if (in.at("(") && !token.isIn(EqualMeanings.SYNTAX) && !in.peek(-2).is("INTO")) {
             return function(token, in);
         }
         if (token.is("INTERVAL") && in.peek().kind() == DumpToken.Kind.LITERAL) {
@@ -198,6 +302,13 @@ final class ExpressionTranslator {
         }
         boolean isName = token.isIn(H2_KEYWORDS) || (dialect != POSTGRESQL && token.is("USER"));
         return isName ? SqlNames.quoted(schema.name(token)) : token.text();
+    }
+
+    /** A function of H2 with the same name must not take its place. */
+    private void refuseFunctionOfDump(DumpToken name) {
+        if (schema.functions.contains(name.text().toUpperCase(Locale.ROOT))) {
+            throw new DumpException(name.line(), "it calls the function " + name.text() + " of the dump");
+        }
     }
 
     private boolean isRelation(String name) {
@@ -229,9 +340,10 @@ final class ExpressionTranslator {
                 return "NEXT VALUE FOR " + (path.size() == 1 ? new ObjectName(scope, sequence.name()) : sequence).sql();
             }
             case "CAST" -> {
-                String operand = all(new TokenCursor(group.until(Set.of("AS")), group.line()));
+                List<DumpToken> tokens = group.until(Set.of("AS"));
+                String operand = all(new TokenCursor(tokens, group.line()));
                 group.expect("AS");
-                ColumnType type = castType(group);
+                ColumnType type = castType(group, tokens);
                 // SQLite truncates, and H2 rounds.
                 boolean truncates = dialect == SQLITE && type.equals(ColumnType.BIGINT);
                 return "CAST(" + (truncates ? "TRUNC(CAST(" + operand + " AS DECFLOAT))" : operand) + " AS "
@@ -239,23 +351,34 @@ final class ExpressionTranslator {
             }
             case "EXTRACT" -> {
                 String field = group.name().text().replaceAll("\\W", "");
+                String equal = EqualMeanings.field(field.toUpperCase(Locale.ROOT), dialect);
+                if (equal == null && !field.equalsIgnoreCase("DOW")) {
+                    doubt("EXTRACT of " + field);
+                }
                 // PostgreSQL counts Sunday as 0, and H2 as 1.
                 return field.equalsIgnoreCase("DOW")
                         ? "MOD(EXTRACT(ISO_DAY_OF_WEEK " + all(group) + "), 7)"
-                        : "EXTRACT(" + field + " " + all(group) + ")";
+                        : "EXTRACT(" + (equal == null ? field : equal) + " " + all(group) + ")";
             }
             default -> {
                 List<String> arguments = new ArrayList<>();
-                group.items().forEach(item -> arguments.add(all(item)));
+                if (JOINING_FUNCTIONS.contains(name)) {
+                    checkText(group.rest());
+                }
+                new TokenCursor(group.until(Set.of("ORDER")), group.line()).items().forEach(item -> arguments.add(all(item)));
+                String order = group.atEnd() ? "" : " " + all(group);
                 String known = knownFunction(name, arguments, in);
-                String written = token.kind() == DumpToken.Kind.WORD ? token.text() : SqlNames.quoted(name);
+                if (known == null && !EqualMeanings.isFunction(name, arguments, dialect)) {
+                    doubt("the function " + token.text());
+                }
+                String written = name.matches("\\w+") ? name : SqlNames.quoted(name);
                 if (dialect == POSTGRESQL && name.equals("REGEXP_REPLACE")) {
                     throw new DumpException(token.line(), "regexp_replace has another meaning in Flotilla");
                 }
                 boolean ignoresNulls = dialect == POSTGRESQL && (name.equals("GREATEST") || name.equals("LEAST"));
                 return known != null
                         ? known
-                        : written + "(" + String.join(", ", arguments) + (ignoresNulls ? ") IGNORE NULLS" : ")");
+                        : written + "(" + String.join(", ", arguments) + order + (ignoresNulls ? ") IGNORE NULLS" : ")");
             }
         }
     }
@@ -288,6 +411,9 @@ final class ExpressionTranslator {
             case "DATETIME/1", "DATE/1" -> {
                 boolean now = first.equalsIgnoreCase("'now'");
                 String value = now ? NOW_IN_UTC : first;
+                if (!now && dialect == SQLITE) {
+                    doubt("the function " + name.toLowerCase(Locale.ROOT));
+                }
                 yield "CAST(" + value + " AS " + (name.equals("DATE") ? "DATE" : "TIMESTAMP(0)") + ")";
             }
             case "DATETIME/2" ->

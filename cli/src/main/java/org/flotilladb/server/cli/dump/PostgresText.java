@@ -16,6 +16,7 @@ final class PostgresText {
     /** The limit of H2. */
     private static final int MAX_ARRAY_ELEMENTS = 65_536;
 
+    private static final String BLANKS = " \t\n\r\013\f";
     private static final Pattern INTERVAL = Pattern.compile(
             "(?:([-+]?\\d{1,9}) (day|hour|minute|second)s? ?)?(?:([-+])?(\\d{1,9}):(\\d\\d):(\\d\\d(?:\\.\\d{1,6})?))?");
     private static final Pattern MONEY = Pattern.compile("-?[$£€]?-?\\d{1,3}(?:,?\\d{3}){0,6}(?:\\.\\d\\d?)?");
@@ -96,7 +97,7 @@ final class PostgresText {
         int start = 1;
         while (start < end) {
             int stop = elementEnd(text, start, end);
-            String item = text.substring(start, stop).strip();
+            String item = withoutBlanks(text, start, stop);
             start = stop + 1;
             if (item.startsWith("{") != nested || elements.size() == MAX_ARRAY_ELEMENTS) {
                 return null;
@@ -111,6 +112,19 @@ final class PostgresText {
             elements.add(value);
         }
         return elements.toArray();
+    }
+
+    /** PostgreSQL ignores only the blanks of ASCII around an element, and writes the others without quotes. */
+    private static String withoutBlanks(String text, int start, int end) {
+        int from = start;
+        int to = end;
+        while (from < to && BLANKS.indexOf(text.charAt(from)) >= 0) {
+            from++;
+        }
+        while (from < to && BLANKS.indexOf(text.charAt(to - 1)) >= 0) {
+            to--;
+        }
+        return text.substring(from, to);
     }
 
     private static int elementEnd(String text, int start, int end) {

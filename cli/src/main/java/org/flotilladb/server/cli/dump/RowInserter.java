@@ -67,7 +67,7 @@ final class RowInserter implements AutoCloseable {
             next.columns().add(column);
             if (value.kind() == DumpValue.Kind.EXPRESSION) {
                 next.values()
-                        .add(ExpressionTranslator.translate(value.expression(), schema, schema.currentSchema(), null));
+                        .add(ExpressionTranslator.translateToRun(value.expression(), schema, line));
             } else {
                 next.values().add("?");
                 parameters.add(column.convert(value, line));

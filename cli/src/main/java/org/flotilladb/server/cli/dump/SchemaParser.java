@@ -129,7 +129,11 @@ final class SchemaParser {
             case "FUNCTION", "PROCEDURE", "TRIGGER", "EVENT", "AGGREGATE", "RULE", "POLICY", "EXTENSION" -> {
                 in.accept("IF", "NOT", "EXISTS");
                 String kind = definition.get(0).text().toLowerCase(Locale.ROOT);
-                report.leftOut(line, "the " + kind + " " + DumpToken.excerpt(in.until(AFTER_NAME)));
+                List<DumpToken> name = in.until(AFTER_NAME);
+                if (!name.isEmpty() && (kind.equals("function") || kind.equals("aggregate"))) {
+                    schema.functions.add(name.get(name.size() - 1).text().toUpperCase(Locale.ROOT));
+                }
+                report.leftOut(line, "the " + kind + " " + DumpToken.excerpt(name));
             }
             // The options of these statements may contain passwords.
             case "ROLE", "USER", "SUBSCRIPTION", "SERVER" ->
@@ -160,6 +164,9 @@ final class SchemaParser {
             for (int at = size - 4; at < size - 1; at++) {
                 query = in.rest().get(at).is("WITH") ? in.rest().subList(0, at) : query;
             }
+        }
+        if (query.size() < size && in.rest().get(size - 1).is("OPTION")) {
+            report.leftOut(line, "the CHECK OPTION of the view " + name);
         }
         if (materialized) {
             report.changed(line, "the materialized view " + name + " is translated as a plain view");

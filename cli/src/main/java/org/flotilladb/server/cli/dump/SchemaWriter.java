@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.dump;
 
 import static org.flotilladb.server.cli.common.SqlNames.quoted;
 
+import org.flotilladb.server.cli.dump.ExpressionTranslator.Translation;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.sql.SQLException;
@@ -32,14 +33,14 @@ final class SchemaWriter {
 
     private static final String NO_UNIQUE_CONSTRAINT = "90057";
     private static final String PARENT_MISSING = "23506";
-    private static final int MAX_VIEW_DEPTH = 100;
 
     private final DumpSchema schema;
     private final TargetDatabase target;
     private final LoadReport report;
-    private final Set<ObjectName> attemptedViews = new HashSet<>();
+    private final ViewWriter views;
 
-    SchemaWriter(DumpSchema schema) {
+    SchemaWriter(DumpSchema schema, ViewWriter views) {
+this.views = views;
         this.schema = schema;
         target = schema.target;
         report = schema.report;
@@ -165,7 +166,8 @@ final class SchemaWriter {
             sql.append(schema.dialect == DumpDialect.POSTGRESQL ? "" : " DEFAULT ON NULL");
         } else if (column.generated != null) {
             String expression = generation(table, column, what);
-            column.computed = expression != null;
+            column.computed = expression != null && !column.hasValue;
+            column.uncheckedGeneration = column.hasValue ? expression : null;
             notNull &= column.computed;
             sql.append(column.computed ? " GENERATED ALWAYS AS (" + expression + ")" : "");
         } else if (column.defaultValue != null) {
@@ -190,7 +192,8 @@ final class SchemaWriter {
     }
 
     private String generation(DumpTable table, DumpColumn column, String name) {
-        String what = "the expression of " + name + ", which keeps only the values in the dump";
+        String what = "the expression of " + name + (column.hasValue ? ", which keeps the values of the dump"
+                : table.hasRows ? ", which is NULL because the dump has no values for it" : "");
         for (DumpToken token : column.generated) {
             DumpColumn used = token.isName() ? table.columns.get(schema.name(token)) : null;
             if (used != null
@@ -225,7 +228,7 @@ final class SchemaWriter {
 
     /** Returns an expression of a column as SQL. Returns null and lists it if the database rejects it. */
     private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what) {
-        String sql = translate(tokens, table.name.schema(), null, column.line, what);
+        String sql = translate(tokens, table, null, column.line, what);
         if (sql == null) {
             return null;
         }
@@ -238,13 +241,20 @@ final class SchemaWriter {
         return succeeded(target.attempt(trial, column.line), column.line, what) ? sql : null;
     }
 
-    private String translate(List<DumpToken> tokens, String scope, String valueColumn, long line, String what) {
+    /** Returns null and lists the expression unless it is known to keep its meaning. */
+    private String translate(List<DumpToken> tokens, DumpTable table, String valueColumn, long line, String what) {
+        String problem;
         try {
-            return ExpressionTranslator.translate(tokens, schema, scope, valueColumn);
+            Translation result = ExpressionTranslator.translate(tokens, schema, table.name.schema(), valueColumn, List.of(table));
+            if (result.doubt() == null) {
+                return result.sql();
+            }
+            problem = result.doubt();
         } catch (DumpException e) {
-            report.leftOut(line, what + ": " + e.getMessage());
-            return null;
+            problem = e.getMessage();
         }
+        report.leftOut(line, what + ": " + problem);
+        return null;
     }
 
     private boolean succeeded(SQLException rejection, long line, String what) {
@@ -293,7 +303,7 @@ final class SchemaWriter {
         return name == null ? "" : "CONSTRAINT " + quoted(name) + " ";
     }
 
-    private static String list(List<String> columns) {
+    static String list(List<String> columns) {
         return columns.stream().map(SqlNames::quoted).collect(Collectors.joining(", ", "(", ")"));
     }
 
@@ -311,6 +321,7 @@ final class SchemaWriter {
         });
         for (DumpTable table : schema.storedTables()) {
             advanceIdentities(table);
+            table.columns.values().forEach(column -> compareGenerated(table, column));
             table.checks.forEach(check -> createCheck(table, check));
             table.foreignKeys.forEach(key -> createForeignKey(table, key));
             for (DumpColumn column : table.columns.values()) {
@@ -327,7 +338,36 @@ final class SchemaWriter {
                 report.leftOut(partition.line, "the keys and indexes of single partitions of " + partition.root().name);
             }
         }
-        createViews(Long.MAX_VALUE);
+        views.create(Long.MAX_VALUE);
+        views.runEach();
+    }
+
+    /** Lets the database compute a column only if it arrives at the values of the dump. */
+    private void compareGenerated(DumpTable table, DumpColumn column) {
+        String name = table.name + "." + column.name;
+        if (column.computed && column.hasValue) {
+            report.changed(column.line, name + " has the values that its table computes, not those of the dump");
+        }
+        if (column.uncheckedGeneration == null) {
+            return;
+        }
+        String what = "the expression of " + name + ", which keeps the values of the dump";
+        String type = column.type().sql();
+        // A row may also leave the value to the expression.
+        String differs = "SELECT 1 FROM " + table.name.sql() + " WHERE " + quoted(column.name) + " IS DISTINCT FROM CAST(("
+                + column.uncheckedGeneration + ") AS " + type + ")"
+                + (column.hasNull ? "" : " AND " + quoted(column.name) + " IS NOT NULL") + " LIMIT 1";
+        if (!succeeded(target.attempt(differs, column.line), column.line, what)) {
+            return;
+        }
+        if (!target.query(differs, column.line).isEmpty()) {
+            report.leftOut(column.line, what + ": Flotilla computes other values");
+            return;
+        }
+        String alter = "ALTER TABLE " + table.name.sql() + " ALTER COLUMN " + quoted(column.name) + " " + type
+                + " GENERATED ALWAYS AS (" + column.uncheckedGeneration + ")" + (column.notNull ? " NOT NULL" : "")
+                + (column.comment == null ? "" : " COMMENT " + ColumnType.toSql(column.comment));
+        succeeded(target.attempt(alter, column.line), column.line, what);
     }
 
     /** Moves the identity columns of a table past their rows, and to the position that the dump names. */
@@ -361,7 +401,7 @@ final class SchemaWriter {
 
     private void createCheck(DumpTable table, TableCheck check) {
         String what = describe("check", check.name(), table);
-        String condition = translate(check.condition(), table.name.schema(), check.valueColumn(), check.line(), what);
+        String condition = translate(check.condition(), table, check.valueColumn(), check.line(), what);
         if (condition != null) {
             String add = "ALTER TABLE " + table.name.sql() + " ADD ";
             String own = check.valueColumn() == null ? check.name() : null;
@@ -398,38 +438,5 @@ final class SchemaWriter {
                 && parent.keys.stream()
                         .anyMatch(index -> index.kind() == KeyKind.UNIQUE_INDEX
                                 && Set.copyOf(index.columns()).equals(Set.copyOf(key.parentColumns())));
-    }
-
-    /** Creates the views that the dump defines up to a line. */
-    void createViews(long lastLine) {
-        for (DumpView view : schema.views.values()) {
-            if (view.line() <= lastLine) {
-                createView(view, 0);
-            }
-        }
-    }
-
-    private void createView(DumpView view, int depth) {
-        if (depth > MAX_VIEW_DEPTH || !attemptedViews.add(view.name())) {
-            return;
-        }
-        // MySQL and SQLite may dump a view before a view that it uses.
-        for (DumpToken token : view.query()) {
-            DumpView used = token.isName() ? schema.views.get(new ObjectName(view.scope(), schema.name(token))) : null;
-            if (used != null && schema.dialect != DumpDialect.POSTGRESQL) {
-                createView(used, depth + 1);
-            }
-        }
-        String what = "the view " + view.name();
-        String query = translate(view.query(), view.scope(), null, view.line(), what);
-        if (query != null) {
-            String columns = view.columns().isEmpty() ? "" : " " + list(view.columns());
-            target.require("SET SCHEMA " + quoted(view.scope()), view.line());
-            succeeded(
-                    target.attempt("CREATE VIEW " + view.name().sql() + columns + " AS " + query, view.line()),
-                    view.line(),
-                    what);
-            target.require("SET SCHEMA " + quoted(target.defaultSchema()), view.line());
-        }
     }
 }

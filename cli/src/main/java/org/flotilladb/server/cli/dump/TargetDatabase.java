@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.dump;
 
+import java.sql.SQLTimeoutException;
 import java.math.BigInteger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -66,12 +67,36 @@ final class TargetDatabase {
             statement.execute(sql);
             return null;
         } catch (SQLException e) {
-            String state = String.valueOf(e.getSQLState());
-            if (!REJECTION.matcher(state).matches() || FAILURE.matcher(state).matches()) {
-                throw failure(e, line);
-            }
-            return e;
+            return rejection(e, line);
         }
+    }
+
+    /** Like {@link #attempt}, for a query whose rows are dropped. Also returns a timeout. */
+    SQLException readAll(String sql, int timeoutSeconds, long line) {
+        try (Statement statement = connection.createStatement()) {
+            statement.setQueryTimeout(timeoutSeconds);
+            try (ResultSet rows = statement.executeQuery(sql)) {
+                while (rows.next()) {
+                    // A lazy result computes its rows here.
+                }
+            } finally {
+                // H2 keeps the timeout for the session.
+                statement.setQueryTimeout(0);
+            }
+            return null;
+        } catch (SQLTimeoutException e) {
+            return e;
+        } catch (SQLException e) {
+            return rejection(e, line);
+        }
+    }
+
+    private static SQLException rejection(SQLException e, long line) {
+        String state = String.valueOf(e.getSQLState());
+        if (!REJECTION.matcher(state).matches() || FAILURE.matcher(state).matches()) {
+            throw failure(e, line);
+        }
+        return e;
     }
 
     static DumpException failure(SQLException e, long line) {

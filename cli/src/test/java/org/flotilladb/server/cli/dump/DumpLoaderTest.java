@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -238,6 +239,94 @@ class DumpLoaderTest {
                 """);
         assertEquals("2.0|3|0", run("SELECT a, b, c FROM t"));
         assertTrue(report.contains("regexp_replace has another meaning"), report);
+    }
+
+    @Test
+    void expressionsKeepTheirMeaningOrAreListed() throws Exception {
+        String report = load("postgresql", """
+                CREATE FUNCTION public.quarter(d date) RETURNS integer LANGUAGE sql AS $$ select 9 $$;
+                CREATE TABLE public.t (id integer, weight numeric, sent date, city text,
+                    label text GENERATED ALWAYS AS (((weight)::text || ' kg'::text)) STORED,
+                    code text GENERATED ALWAYS AS (((id)::text || "left"(city, 2))) STORED,
+                    wk integer GENERATED ALWAYS AS (EXTRACT(week FROM sent)) STORED,
+                    fiscal integer GENERATED ALWAYS AS (public.quarter(sent)) STORED,
+                    tail text GENERATED ALWAYS AS ("right"(city, '-1'::integer)) STORED,
+                    stamp text DEFAULT to_char(now(), 'IW'::text),
+                    CONSTRAINT letters CHECK ((city ~ '^[[:alpha:]&]+$'::text)),
+                    CONSTRAINT words CHECK ((city ~ '\\ya'::text)));
+                CREATE VIEW public.first AS SELECT t.id FROM public.t ORDER BY t.weight, t.id DESC LIMIT 1;
+                CREATE VIEW public.cities AS SELECT string_agg(t.city, ','::text ORDER BY t.wk IS NULL, t.weight DESC) AS c FROM public.t;
+                CREATE VIEW public.weeks AS SELECT date_trunc('week'::text, t.sent) AS w FROM public.t;
+                INSERT INTO public.t (id, weight, sent, city) VALUES (1, 10, '2023-12-31', 'Köln'), (2, NULL, '2024-01-01', 'A&B');
+                """);
+        assertEquals("1Kö|52|null|null|null", run("SELECT code, wk, label, fiscal, tail FROM t WHERE id = 1"));
+        assertEquals("1|A&B,Köln", run("SELECT * FROM first, cities"));
+        assertThrows(SQLException.class, () -> run("INSERT INTO t (city) VALUES ('a' || CHAR(10))"));
+        for (String part : List.of(
+                "T.LABEL, which is NULL because the dump has no values for it: the conversion of WEIGHT to text",
+                "it calls the function quarter of the dump",
+                "the function right may have another result",
+                "the default of T.STAMP: the function to_char",
+                "the check WORDS of T: the regular expression",
+                "the view WEEKS needs a test: the function date_trunc")) {
+            assertTrue(report.contains(part), part + " in " + report);
+        }
+    }
+
+    @Test
+    void generatedColumnIsComputedOnlyIfItGivesTheValuesOfTheDump() throws Exception {
+        String report = load("mysql", """
+                CREATE TABLE t (n int, same int AS (n * 2) STORED, other int AS (n * 3) STORED, KEY (same));
+                INSERT INTO t VALUES (1, 2, 3), (2, 4, 7), (3, DEFAULT, 9);
+                """);
+        run("INSERT INTO t (n) VALUES (4)");
+        assertEquals("2|3\n4|7\n6|9\n8|null", run("SELECT same, other FROM t ORDER BY n"));
+        assertTrue(report.contains("T.OTHER, which keeps the values of the dump: Flotilla computes other values"), report);
+    }
+
+    @Test
+    void viewThatFailsWithTheRowsIsLeftOutWithThoseThatUseIt() throws Exception {
+        String report = load("sqlite", """
+                CREATE TABLE t (n INT);
+                INSERT INTO t VALUES (0);
+                CREATE VIEW shares AS SELECT 1 / n AS share FROM t;
+                CREATE VIEW total AS SELECT count(*) FROM shares;
+                """);
+        assertTrue(report.contains("the view SHARES: Division by zero") && report.contains("the view TOTAL"), report);
+        assertEquals("T|PUBLIC", run("SHOW TABLES"));
+    }
+
+    @Test
+    void copyFollowsItsOptions() throws Exception {
+        load("postgresql", """
+                CREATE TABLE t (a text, b text[]);
+                COPY t FROM stdin WITH (FORMAT csv, HEADER true, DELIMITER ';');
+                a;b
+                "1;""x""
+                y\\";
+                "";{\u3000a}
+                \\.
+                COPY t FROM stdin WITH DELIMITER AS '|' NULL AS 'nil';
+                nil\\||nil
+                \\.
+                """);
+        assertEquals("1;\"x\"\ny\\|null\n|[\u3000a]\nnil||null", run("SELECT * FROM t"));
+        assertTrue(fail("postgresql", "COPY t FROM stdin (FORCE_NULL (a));\n\\.\n").contains("the option FORCE_NULL"));
+    }
+
+    @Test
+    void encodingOfAnOldClientHoldsOnlyForItsView() throws Exception {
+        String dump = """
+                SET @saved = @@character_set_client;
+                SET character_set_client = cp850;
+                CREATE VIEW a AS SELECT '\u0082' AS e;
+                SET character_set_client = sjis;
+                CREATE VIEW b AS SELECT 'x' AS e;
+                SET character_set_client = @saved;
+                """;
+        shell(0, dump.getBytes(ISO_8859_1), "--dialect", "mysql");
+        assertEquals("é|x", run("SELECT * FROM a, b"));
+        assertTrue(fail("mysql", "SET NAMES sjis; SELECT 'é';").contains("the encoding sjis is not supported"));
     }
 
     @Test

@@ -25,6 +25,8 @@ final class DumpInput {
     private int tokenLength;
     private long tokenLine;
     private Charset charset = StandardCharsets.UTF_8;
+    /** The name of the encoding if only its ASCII characters can be read, otherwise null. */
+    private String unsupported;
 
     DumpInput(InputStream in, int maxTokenBytes) throws IOException {
         this.in = in;
@@ -101,6 +103,9 @@ final class DumpInput {
     }
 
     void append(int c) {
+        if (unsupported != null && (c & 0x80) != 0) {
+            throw new DumpException(line, "the encoding " + unsupported + " is not supported; create the dump in UTF-8");
+        }
         if (tokenLength >= maxTokenBytes) {
             throw tooLarge(tokenLine);
         }
@@ -169,14 +174,15 @@ final class DumpInput {
             case "latin7" -> "ISO-8859-13";
             case "latin9" -> "ISO-8859-15";
             case "koi8r", "koi8u" -> "KOI8-" + key.substring(4);
+            case "cp850", "cp852", "cp866" -> key;
+            case "win866" -> "cp866";
             case "eucjp", "ujis" -> "EUC-JP";
             case "euckr" -> "EUC-KR";
             // In encodings such as Shift JIS and GBK, a byte of a character may equal a backslash.
             default -> key.matches("(win|cp)125\\d") ? "windows-" + key.substring(key.length() - 4) : "";
         };
-        if (javaName.isEmpty() || !Charset.isSupported(javaName)) {
-            throw new DumpException(line, "the encoding " + name + " is not supported; create the dump in UTF-8");
-        }
-        charset = Charset.forName(javaName);
+        // mysqldump also names the encoding of the client that once created a view or a trigger, whose text is mostly ASCII.
+        unsupported = javaName.isEmpty() || !Charset.isSupported(javaName) ? name : null;
+        charset = unsupported == null ? Charset.forName(javaName) : StandardCharsets.UTF_8;
     }
 }

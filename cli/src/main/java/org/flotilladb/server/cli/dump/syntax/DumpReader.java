@@ -178,12 +178,16 @@ public final class DumpReader {
         }
         if (first.is("COPY")) {
             TokenCursor in = new TokenCursor(tokens, first.line());
-            if (!in.skipPast("FROM", "STDIN") || !in.atEnd()) {
-                throw new DumpException(
-                        first.line(), "only COPY ... FROM stdin without options is supported, as pg_dump writes it");
+            if (!in.skipPast("FROM", "STDIN")) {
+                throw new DumpException(first.line(), "only COPY ... FROM stdin is supported; import a file with 'flotilla import'");
             }
-            tokenizer.beginCopy();
+            CopyFormat format = CopyFormat.read(in);
+            tokenizer.beginCopy(format);
             rows = Rows.COPY;
+            if (format.hasHeader()) {
+                copyRow();
+            }
+            return new DumpStatement(++number, tokens, true);
         }
         return new DumpStatement(++number, tokens, rows != Rows.NONE);
     }

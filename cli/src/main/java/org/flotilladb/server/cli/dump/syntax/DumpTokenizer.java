@@ -38,6 +38,7 @@ final class DumpTokenizer {
     /** The comment that must still come, because the dump began with the header of its program. */
     private String missingTrailer;
 
+    private CopyFormat copy;
     private long line;
 
     DumpTokenizer(DumpInput in, DumpDialect dialect) {
@@ -255,7 +256,8 @@ final class DumpTokenizer {
     }
 
     /** Skips the rest of the line of a COPY statement. */
-    void beginCopy() throws IOException {
+    void beginCopy(CopyFormat format) throws IOException {
+copy = format;
         restOfLine();
     }
 
@@ -269,12 +271,14 @@ final class DumpTokenizer {
     /** Reads a field of COPY, without its separator. */
     DumpValue copyField() throws IOException {
         in.beginToken();
-        if (isFieldEnd(in.peek(2)) && in.accept("\\N")) {
+        if (isFieldEnd(in.peek(copy.nullText().length())) && in.accept(copy.nullText())) {
             return DumpValue.NULL;
         }
         while (!isFieldEnd(in.peek(0))) {
             int c = readWithin("the rows of COPY");
-            if (c == '\\') {
+            if (c == copy.quote()) {
+                csvQuoted();
+            } else if (c == '\\' && !copy.isCsv()) {
                 postgresEscape(true);
             } else {
                 in.append(c);
@@ -283,17 +287,30 @@ final class DumpTokenizer {
         return DumpValue.ofText(in.requireTokenText());
     }
 
+    private void csvQuoted() throws IOException {
+        while (true) {
+            int c = readWithin("quotes");
+            if (c == copy.escape() && (in.peek(0) == copy.quote() || in.peek(0) == copy.escape())) {
+                in.append(in.read());
+            } else if (c == copy.quote()) {
+                return;
+            } else {
+                in.append(c);
+            }
+        }
+    }
+
     /** Reads the separator after a field of COPY. Returns whether the row has another field. */
     boolean copySeparator() throws IOException {
         int c = in.read();
         if (c == '\r') {
             in.accept("\n");
         }
-        return c == '\t';
+        return c == copy.delimiter();
     }
 
-    private static boolean isFieldEnd(int c) {
-        return c == '\t' || c == '\n' || c == '\r';
+    private boolean isFieldEnd(int c) {
+        return c == copy.delimiter() || c == '\n' || c == '\r';
     }
 
     private void skipBlanksAndComments() throws IOException {

@@ -153,6 +153,19 @@ public final class TokenCursor {
         return tokens.subList(start, position);
     }
 
+    /** Returns the token before the position, or the pair of parentheses that ends there with the name of its function. */
+    public List<DumpToken> lastOperand() {
+        int start = position - 1;
+        if (peek(-1).is(")")) {
+            for (int depth = 1; depth > 0 && start > 0; ) {
+                DumpToken token = tokens.get(--start);
+                depth += token.is(")") ? 1 : token.is("(") ? -1 : 0;
+            }
+            start -= start > 0 && tokens.get(start - 1).isName() ? 1 : 0;
+        }
+        return tokens.subList(Math.max(0, start), position);
+    }
+
     /** Returns the remaining tokens without reading them. */
     public List<DumpToken> rest() {
         return tokens.subList(position, tokens.size());
