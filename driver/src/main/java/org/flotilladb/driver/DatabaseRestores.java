@@ -1,6 +1,5 @@
 package org.flotilladb.driver;
 
-import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Properties;
@@ -10,6 +9,7 @@ import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.slf4j.LoggerFactory;
 
 /**
  * Restores backups into the database of a URL. It opens only the key space, because a connection would create the database. Safe for use by

@@ -1,7 +1,5 @@
 package org.flotilladb.driver;
 
-import org.flotilladb.engine.factory.StoredBackups;
-import org.flotilladb.engine.backup.BackupSchedules;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -22,9 +20,11 @@ import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -305,8 +305,9 @@ final class OpenDatabases {
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
             boolean restores = !names.contains(name) && DatabaseRestores.fillsNewDatabase(url);
-            openingWarning = restores ? DatabaseRestores.fill(url, keySpace, name) : olderDatabasesWarning(url, name, names);
-                        SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
+            openingWarning =
+                    restores ? DatabaseRestores.fill(url, keySpace, name) : olderDatabasesWarning(url, name, names);
+            SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
             try {
                 createMainIfMissing(keySpace, url, names);
                 open.database = database;

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli;
 
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -16,6 +17,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.zip.ZipException;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ProgressPrinter;
@@ -25,10 +27,10 @@ import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.dump.DumpLoader;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
-import org.flotilladb.server.cli.dump.syntax.DumpSource;
 import org.flotilladb.server.cli.shell.InteractiveShell;
 import org.flotilladb.server.cli.shell.ScriptStart;
 import org.flotilladb.server.cli.shell.SqlRunner;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,12 +86,12 @@ final class ShellCommand implements Callable<Integer> {
             return Files.newInputStream(checkedFile());
         }
 
-        private DumpSource openDump() throws IOException {
+        private SourceFile openDump() throws IOException {
             if (commands == null) {
-                return DumpSource.of(checkedFile());
+                return SourceFile.of(checkedFile().toString());
             }
             byte[] text = (String.join("\n;\n", commands) + "\n;").getBytes(StandardCharsets.UTF_8);
-            return DumpSource.of(new ByteArrayInputStream(text), "-c");
+            return SourceFile.copy("-c", new ByteArrayInputStream(text));
         }
 
         private Path checkedFile() {
@@ -123,12 +125,15 @@ final class ShellCommand implements Callable<Integer> {
         if (source == null && TerminalDetection.isInteractive()) {
             throw new UsageException("--dialect loads a dump; name it with -f FILE, or send it to standard input");
         }
-        try (DumpSource dump = source == null ? DumpSource.of(System.in, "standard input") : source.openDump()) {
-            dump.check(dialect);
+        try (SourceFile file = source == null ? SourceFile.copy("standard input", System.in) : source.openDump();
+                SourceFile dump = file.withAsciiBytes()) {
+            dialect.check(dump);
             try (Connection connection = connect()) {
                 SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
                 return new DumpLoader(dump, dialect, connection, runner::run, System.err).load() ? 0 : 1;
             }
+        } catch (EOFException | ZipException | CharacterCodingException e) {
+            throw SourceFile.damaged("the dump", e);
         }
     }
 
@@ -159,7 +164,7 @@ final class ShellCommand implements Callable<Integer> {
     }
 
     private static int run(SqlRunner runner, InputStream script, String name) throws IOException {
-        ScriptStart start = new ScriptStart(script, DumpSource.START_BYTES);
+        ScriptStart start = new ScriptStart(script, SourceFile.HEAD_BYTES);
         // This decoder rejects invalid UTF-8. The default decoder would replace it by question marks.
         Reader in = new BufferedReader(new InputStreamReader(start, StandardCharsets.UTF_8.newDecoder()));
         try {

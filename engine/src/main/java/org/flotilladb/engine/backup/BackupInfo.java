@@ -12,7 +12,14 @@ import java.util.Locale;
  * @param changedKeys the number of keys and deletions in this file
  */
 public record BackupInfo(
-        Path file, String database, Instant time, boolean isIncremental, boolean isEncrypted, long keys, long changedKeys, long sizeBytes) {
+        Path file,
+        String database,
+        Instant time,
+        boolean isIncremental,
+        boolean isEncrypted,
+        long keys,
+        long changedKeys,
+        long sizeBytes) {
 
     /** Returns the kind, the database, the time and the sizes for a message. */
     public String summary() {

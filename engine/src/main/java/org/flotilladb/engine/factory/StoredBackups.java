@@ -1,24 +1,24 @@
 package org.flotilladb.engine.factory;
 
-import org.flotilladb.engine.internal.backup.BackupPaths;
-import java.util.function.Supplier;
-import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.backup.BackupSchedules;
-import org.flotilladb.engine.internal.backup.BackupScheduler;
-import org.flotilladb.engine.internal.backup.FirstRestore;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Supplier;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.backup.BackupErrors;
+import org.flotilladb.engine.internal.backup.BackupPaths;
 import org.flotilladb.engine.internal.backup.BackupRestore;
+import org.flotilladb.engine.internal.backup.BackupScheduler;
+import org.flotilladb.engine.internal.backup.FirstRestore;
 import org.flotilladb.engine.internal.backup.StagedDatabase;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
+import org.flotilladb.engine.keyspace.KeySpace;
 
 /** Finds, verifies and restores backups, and starts their schedules. The driver, the nodes and the command line call it. Safe for many threads. */
 public final class StoredBackups {

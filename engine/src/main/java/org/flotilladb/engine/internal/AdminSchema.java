@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal;
 
-import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -12,6 +11,7 @@ import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.admin.JobFunctions;
 import org.flotilladb.engine.internal.admin.RebuildFunction;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
+import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.h2.api.ErrorCode;

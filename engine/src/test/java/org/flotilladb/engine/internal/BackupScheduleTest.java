@@ -9,21 +9,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.flotilladb.engine.factory.SqlDatabases;
-import org.flotilladb.engine.SqlDatabase;
-import java.util.Map;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.backup.BackupScheduler;
 import org.flotilladb.engine.internal.backup.FirstRestore;
@@ -188,8 +188,10 @@ class BackupScheduleTest {
 
     @Test
     void wrongSchedulesAreExplained() {
-        for (String arguments : List.of("'d', 'hourly', 1", "'d', '0s', 1", "'d', NULL, 1", "'d', '1h', 0", "'', '1h', 1")) {
-            String message = fails(session, "CALL FLOTILLA_SCHEDULE_BACKUP(" + arguments + ")").getMessage();
+        for (String arguments :
+                List.of("'d', 'hourly', 1", "'d', '0s', 1", "'d', NULL, 1", "'d', '1h', 0", "'', '1h', 1")) {
+            String message = fails(session, "CALL FLOTILLA_SCHEDULE_BACKUP(" + arguments + ")")
+                    .getMessage();
             assertTrue(message.matches("(?s).*(is no interval|must be from 1|is empty).*"), message);
         }
     }

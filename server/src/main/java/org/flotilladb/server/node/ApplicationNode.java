@@ -11,7 +11,6 @@ import java.util.regex.Pattern;
 import org.flotilladb.driver.EmbeddedNode;
 import org.flotilladb.driver.NodeConfig;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
-import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;

@@ -1,12 +1,11 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.driver.keyspace.RegionKeySpace;
-import org.flotilladb.driver.keyspace.ClusterKeySpaces;
-import java.util.function.Supplier;
-import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeySpace;
 import java.util.List;
+import java.util.function.Supplier;
 import org.flotilladb.driver.keyspace.ClientScheduler;
+import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
@@ -53,7 +52,8 @@ final class InProcessClients implements AutoCloseable {
         return new RegionKeySpace(
                 client,
                 node.isExposed() ? RegionKeySpace.Location.PROTECTED_CLUSTER : RegionKeySpace.Location.CLUSTER,
-                () -> ClusterKeySpaces.status(transport, node.nodes().stream().sorted().toList(), host -> true),
+                () -> ClusterKeySpaces.status(
+                        transport, node.nodes().stream().sorted().toList(), host -> true),
                 failure,
                 () -> null,
                 () -> {});

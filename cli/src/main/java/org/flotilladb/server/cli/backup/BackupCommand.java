@@ -1,14 +1,15 @@
 package org.flotilladb.server.cli.backup;
 
-import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.connect.NodeAddresses;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
+import org.flotilladb.server.cli.connect.NodeAddresses;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Parameters;
             "",
             "A directory receives another file each time, which contains only the changes since the last one.",
             "A name with an extension, such as shop.backup, is one file with a full backup.",
-"With FLOTILLA_BACKUP_PASSPHRASE in the environment, the backup is encrypted."
+            "With FLOTILLA_BACKUP_PASSPHRASE in the environment, the backup is encrypted."
         })
 public final class BackupCommand implements Callable<Integer> {
     @Parameters(
@@ -48,7 +49,7 @@ public final class BackupCommand implements Callable<Integer> {
         int threadCount = threads.count();
         BackupInfo info;
         try (Connection connection = connections.openExisting("backup", url);
-                BackupProgressBar bar = BackupProgressBar.onStandardError()) {
+                ProgressBar bar = ProgressBar.onStandardError()) {
             if (!connection.isWrapperFor(DatabaseBackups.class)) {
                 throw new UsageException("backup wants a database of Flotilla, whose URL begins with jdbc:flotilla:");
             }

@@ -17,6 +17,7 @@ import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
@@ -74,7 +75,7 @@ public final class RestoreCommand implements Callable<Integer> {
             discard();
         } else {
             String result;
-            try (BackupProgressBar bar = BackupProgressBar.onStandardError()) {
+            try (ProgressBar bar = ProgressBar.onStandardError()) {
                 result = restore(bar);
             }
             System.out.println(result);
@@ -132,7 +133,7 @@ public final class RestoreCommand implements Callable<Integer> {
                         : "The database has no unfinished restore.");
     }
 
-    private String restore(BackupProgressBar bar) throws SQLException {
+    private String restore(ProgressBar bar) throws SQLException {
         int threadCount = threads.count();
         VerifiedBackup backup = StoredBackups.verify(source, at == null ? null : time(at), bar);
         String what = backup.info().file() + ": " + backup.info().summary() + ".";

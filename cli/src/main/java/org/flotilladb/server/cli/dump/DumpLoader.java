@@ -9,21 +9,24 @@ import java.sql.SQLException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiPredicate;
+import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpReader;
 import org.flotilladb.server.cli.dump.syntax.DumpReader.DumpStatement;
-import org.flotilladb.server.cli.dump.syntax.DumpSource;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
 import org.flotilladb.server.cli.dump.syntax.TokenCursor;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
 
 /**
  * Loads one dump. The load is not one transaction: after an error, the tables keep the rows of the earlier batches. Used
  * by one thread.
  */
 public final class DumpLoader {
-    private final DumpSource source;
+    private static final int PROGRESS_ROWS = 1000;
+
+    private final SourceFile source;
     private final DumpSchema schema;
     private final SchemaWriter writer;
     private final ViewWriter views;
@@ -32,6 +35,9 @@ public final class DumpLoader {
     /** By the numbers of the statements. The first reading finds them, because a statement may say so after its rows. */
     private final BitSet skipsDuplicates = new BitSet();
 
+    private final ProgressBar bar = ProgressBar.onStandardError();
+    private long surveyedRows;
+    private long insertedRows;
     private String timeZone;
     private String searchPath;
 
@@ -41,7 +47,7 @@ public final class DumpLoader {
      * @param err receives the report and errors
      */
     public DumpLoader(
-            DumpSource source,
+            SourceFile source,
             DumpDialect dialect,
             Connection connection,
             BiPredicate<String, String> queries,
@@ -52,17 +58,18 @@ public final class DumpLoader {
         this.err = err;
         schema = new DumpSchema(dialect, new TargetDatabase(connection));
         views = new ViewWriter(schema);
-writer = new SchemaWriter(schema, views);
+        writer = new SchemaWriter(schema, views);
     }
 
     /** Loads the dump and prints the report. Prints the error and returns false if the load has failed. */
     public boolean load() throws IOException, SQLException {
         String state = "Nothing was loaded.";
-        try {
+        try (bar) {
             survey();
             state = "The load is incomplete. Drop its tables, or use a new database, before you load the dump again.";
             writer.beforeRows();
             if (loadRows()) {
+                bar.close();
                 writer.afterRows();
                 schema.report.print(source.name(), schema.storedTables(), err);
                 return true;
@@ -139,6 +146,9 @@ writer = new SchemaWriter(schema, views);
                 columns.get(i).observe(row.get(i), reader.rowLine());
             }
             table.root().hasRows = true;
+            if (++surveyedRows % PROGRESS_ROWS == 0) {
+                bar.rows("Reading", surveyedRows, 0);
+            }
         }
         skipsDuplicates.set(Math.toIntExact(statement.number()), target.ignores() || reader.endsWithIgnore());
     }
@@ -218,6 +228,9 @@ writer = new SchemaWriter(schema, views);
                 columns = target.columns(table, row.size(), reader.rowLine(), schema.dialect);
             }
             inserter.add(table.root(), rules, columns, row, reader.rowLine());
+            if (++insertedRows % PROGRESS_ROWS == 0) {
+                bar.rows("Loading", insertedRows, surveyedRows);
+            }
         }
     }
 
@@ -239,6 +252,7 @@ writer = new SchemaWriter(schema, views);
         views.create(line);
         schema.target.require("SET SCHEMA " + SqlNames.quoted(schema.currentSchema()), line);
         if (in.at("SELECT") || in.at("WITH") || in.at("VALUES")) {
+            bar.close();
             return queries.test(sql, where(line));
         }
         long count = schema.target.require(sql, line);

@@ -34,7 +34,16 @@ final class EqualMeanings {
 
     /** H2 takes its own weeks from the locale. */
     private static final Map<String, String> POSTGRES_FIELDS = Map.of(
-            "WEEK", "ISO_WEEK", "ISOYEAR", "ISO_WEEK_YEAR", "ISODOW", "ISO_DAY_OF_WEEK", "DOY", "DAY_OF_YEAR", "EPOCH", "EPOCH");
+            "WEEK",
+            "ISO_WEEK",
+            "ISOYEAR",
+            "ISO_WEEK_YEAR",
+            "ISODOW",
+            "ISO_DAY_OF_WEEK",
+            "DOY",
+            "DAY_OF_YEAR",
+            "EPOCH",
+            "EPOCH");
 
     private static final Pattern PLAIN_TYPE = Pattern.compile("DATE|UUID|NUMERIC\\(\\d+, \\d+\\)");
 
@@ -70,6 +79,7 @@ final class EqualMeanings {
         return type.family() == ColumnType.Family.TEXT
                 || type.family() == ColumnType.Family.INTEGER
                 // SQLite keeps the text of a date, and no trailing zeros.
-                || (dialect != DumpDialect.SQLITE && PLAIN_TYPE.matcher(type.sql()).matches());
+                || (dialect != DumpDialect.SQLITE
+                        && PLAIN_TYPE.matcher(type.sql()).matches());
     }
 }

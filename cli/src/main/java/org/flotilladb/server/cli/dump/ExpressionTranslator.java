@@ -4,8 +4,8 @@ import static org.flotilladb.server.cli.dump.syntax.DumpDialect.MYSQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.POSTGRESQL;
 import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
 
-import java.util.Collection;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -32,18 +32,42 @@ final class ExpressionTranslator {
     private static final Set<String> H2_KEYWORDS = Set.of(
             "KEY", "VALUE", "YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND", "MINUS", "QUALIFY", "ROWNUM", "TOP");
 
-    private static final Set<String> AFTER_SORT_KEY = Set.of(
-            ",", "LIMIT", "OFFSET", "FETCH", "FOR", "ROWS", "RANGE", "GROUPS");
-    private static final Set<String> BETWEEN_EXPRESSIONS = Set.of(
-            ",", "SELECT", "FROM", "WHERE", "ON", "AND", "OR", "GROUP", "HAVING", "ORDER", "UNION");
+    private static final Set<String> AFTER_SORT_KEY =
+            Set.of(",", "LIMIT", "OFFSET", "FETCH", "FOR", "ROWS", "RANGE", "GROUPS");
+    private static final Set<String> BETWEEN_EXPRESSIONS =
+            Set.of(",", "SELECT", "FROM", "WHERE", "ON", "AND", "OR", "GROUP", "HAVING", "ORDER", "UNION");
     /** Their results are no plain texts or integers, whatever their operands are. */
     private static final Set<String> OTHER_RESULTS = Set.of(
-            "/", "=", "<", ">", "<=", ">=", "<>", "IS", "TRUE", "FALSE", "AVG", "SQRT", "POWER", "EXP", "LN", "LOG", "RANDOM", "RAND",
-            "NOW", "CURRENT_TIMESTAMP", "NUMERIC", "DOUBLE", "REAL", "BOOLEAN", "EPOCH");
+            "/",
+            "=",
+            "<",
+            ">",
+            "<=",
+            ">=",
+            "<>",
+            "IS",
+            "TRUE",
+            "FALSE",
+            "AVG",
+            "SQRT",
+            "POWER",
+            "EXP",
+            "LN",
+            "LOG",
+            "RANDOM",
+            "RAND",
+            "NOW",
+            "CURRENT_TIMESTAMP",
+            "NUMERIC",
+            "DOUBLE",
+            "REAL",
+            "BOOLEAN",
+            "EPOCH");
+
     private static final Set<String> PATTERN_OPERATORS = Set.of("~", "~*", "!~", "!~*");
     private static final Set<String> JOINING_FUNCTIONS = Set.of("CONCAT", "CONCAT_WS", "GROUP_CONCAT");
-    private static final Set<String> SYMBOLS = Set.of(
-            ",", ".", "+", "-", "*", "/", "%", "=", "<", ">", "<=", ">=", "<>", "!=", "||", "[", "]");
+    private static final Set<String> SYMBOLS =
+            Set.of(",", ".", "+", "-", "*", "/", "%", "=", "<", ">", "<=", ">=", "<>", "!=", "||", "[", "]");
     private static final Map<String, String> OPERATORS = Map.of(
             "~~", "LIKE",
             "!~~", "NOT LIKE",
@@ -66,7 +90,7 @@ final class ExpressionTranslator {
     record Translation(String sql, String doubt) {}
 
     private ExpressionTranslator(DumpSchema schema, String scope, String valueColumn, Collection<DumpTable> tables) {
-this.tables = tables;
+        this.tables = tables;
         this.schema = schema;
         this.scope = scope;
         this.valueColumn = valueColumn;
@@ -101,10 +125,13 @@ this.tables = tables;
         for (int i = 0; i < operand.size(); i++) {
             DumpToken token = operand.get(i);
             // The condition of a CASE is not its result.
-            while (token.is("WHEN") && i + 1 < operand.size() && !operand.get(i + 1).is("THEN")) {
+            while (token.is("WHEN")
+                    && i + 1 < operand.size()
+                    && !operand.get(i + 1).is("THEN")) {
                 i++;
             }
-            String name = !token.isName() ? "" : valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
+            String name =
+                    !token.isName() ? "" : valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
             boolean differs = tables.stream()
                     .map(table -> table.columns.get(name))
                     .anyMatch(column -> column != null && !EqualMeanings.hasSameText(column.type(), dialect));
@@ -171,7 +198,9 @@ this.tables = tables;
         do {
             List<DumpToken> key = in.until(AFTER_SORT_KEY);
             TokenCursor end = new TokenCursor(key, in.line());
-            String nulls = end.peek(key.size() - 2).is("NULLS") ? "" : end.peek(key.size() - 1).is("DESC") ? " NULLS FIRST" : " NULLS LAST";
+            String nulls = end.peek(key.size() - 2).is("NULLS")
+                    ? ""
+                    : end.peek(key.size() - 1).is("DESC") ? " NULLS FIRST" : " NULLS LAST";
             keys.add(all(end) + nulls);
         } while (in.accept(","));
         return String.join(", ", keys);
@@ -241,7 +270,9 @@ this.tables = tables;
     }
 
     private String pattern(TokenCursor in) {
-        String pattern = dialect == POSTGRESQL && in.peek().isString() ? PostgresPattern.toJava(in.peek().text()) : null;
+        String pattern = dialect == POSTGRESQL && in.peek().isString()
+                ? PostgresPattern.toJava(in.peek().text())
+                : null;
         if (pattern == null) {
             doubt("the regular expression");
             return "";
@@ -365,7 +396,9 @@ this.tables = tables;
                 if (JOINING_FUNCTIONS.contains(name)) {
                     checkText(group.rest());
                 }
-                new TokenCursor(group.until(Set.of("ORDER")), group.line()).items().forEach(item -> arguments.add(all(item)));
+                new TokenCursor(group.until(Set.of("ORDER")), group.line())
+                        .items()
+                        .forEach(item -> arguments.add(all(item)));
                 String order = group.atEnd() ? "" : " " + all(group);
                 String known = knownFunction(name, arguments, in);
                 if (known == null && !EqualMeanings.isFunction(name, arguments, dialect)) {
@@ -378,7 +411,8 @@ this.tables = tables;
                 boolean ignoresNulls = dialect == POSTGRESQL && (name.equals("GREATEST") || name.equals("LEAST"));
                 return known != null
                         ? known
-                        : written + "(" + String.join(", ", arguments) + order + (ignoresNulls ? ") IGNORE NULLS" : ")");
+                        : written + "(" + String.join(", ", arguments) + order
+                                + (ignoresNulls ? ") IGNORE NULLS" : ")");
             }
         }
     }

@@ -33,7 +33,8 @@ final class PostgresPattern {
                 bracket = at + (pattern.startsWith("^", at + 1) ? 2 : 1);
             } else if (bracket < 0) {
                 boolean hasOptions = pattern.startsWith("***", at)
-                        || (pattern.startsWith("(?", at) && !pattern.substring(at + 2).matches("(?s)([:=!]|<[=!]).*"));
+                        || (pattern.startsWith("(?", at)
+                                && !pattern.substring(at + 2).matches("(?s)([:=!]|<[=!]).*"));
                 // Java's dollar also matches before a last line break.
                 part = hasOptions ? null : c == '$' ? "\\z" : part;
             } else if (pattern.startsWith("[:", at) && pattern.indexOf(":]", at + 2) > 0) {

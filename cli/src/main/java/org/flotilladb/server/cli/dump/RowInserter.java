@@ -66,8 +66,7 @@ final class RowInserter implements AutoCloseable {
             rowBytes += value.sizeBytes();
             next.columns().add(column);
             if (value.kind() == DumpValue.Kind.EXPRESSION) {
-                next.values()
-                        .add(ExpressionTranslator.translateToRun(value.expression(), schema, line));
+                next.values().add(ExpressionTranslator.translateToRun(value.expression(), schema, line));
             } else {
                 next.values().add("?");
                 parameters.add(column.convert(value, line));

@@ -2,7 +2,6 @@ package org.flotilladb.server.cli.dump;
 
 import static org.flotilladb.server.cli.common.SqlNames.quoted;
 
-import org.flotilladb.server.cli.dump.ExpressionTranslator.Translation;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.sql.SQLException;
@@ -15,11 +14,11 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.SqlNames;
-import org.flotilladb.server.cli.dump.DumpSchema.DumpView;
 import org.flotilladb.server.cli.dump.DumpTable.ForeignKey;
 import org.flotilladb.server.cli.dump.DumpTable.KeyKind;
 import org.flotilladb.server.cli.dump.DumpTable.TableCheck;
 import org.flotilladb.server.cli.dump.DumpTable.TableKey;
+import org.flotilladb.server.cli.dump.ExpressionTranslator.Translation;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpToken;
@@ -40,7 +39,7 @@ final class SchemaWriter {
     private final ViewWriter views;
 
     SchemaWriter(DumpSchema schema, ViewWriter views) {
-this.views = views;
+        this.views = views;
         this.schema = schema;
         target = schema.target;
         report = schema.report;
@@ -192,8 +191,10 @@ this.views = views;
     }
 
     private String generation(DumpTable table, DumpColumn column, String name) {
-        String what = "the expression of " + name + (column.hasValue ? ", which keeps the values of the dump"
-                : table.hasRows ? ", which is NULL because the dump has no values for it" : "");
+        String what = "the expression of " + name
+                + (column.hasValue
+                        ? ", which keeps the values of the dump"
+                        : table.hasRows ? ", which is NULL because the dump has no values for it" : "");
         for (DumpToken token : column.generated) {
             DumpColumn used = token.isName() ? table.columns.get(schema.name(token)) : null;
             if (used != null
@@ -245,7 +246,8 @@ this.views = views;
     private String translate(List<DumpToken> tokens, DumpTable table, String valueColumn, long line, String what) {
         String problem;
         try {
-            Translation result = ExpressionTranslator.translate(tokens, schema, table.name.schema(), valueColumn, List.of(table));
+            Translation result =
+                    ExpressionTranslator.translate(tokens, schema, table.name.schema(), valueColumn, List.of(table));
             if (result.doubt() == null) {
                 return result.sql();
             }
@@ -354,9 +356,10 @@ this.views = views;
         String what = "the expression of " + name + ", which keeps the values of the dump";
         String type = column.type().sql();
         // A row may also leave the value to the expression.
-        String differs = "SELECT 1 FROM " + table.name.sql() + " WHERE " + quoted(column.name) + " IS DISTINCT FROM CAST(("
-                + column.uncheckedGeneration + ") AS " + type + ")"
-                + (column.hasNull ? "" : " AND " + quoted(column.name) + " IS NOT NULL") + " LIMIT 1";
+        String differs =
+                "SELECT 1 FROM " + table.name.sql() + " WHERE " + quoted(column.name) + " IS DISTINCT FROM CAST(("
+                        + column.uncheckedGeneration + ") AS " + type + ")"
+                        + (column.hasNull ? "" : " AND " + quoted(column.name) + " IS NOT NULL") + " LIMIT 1";
         if (!succeeded(target.attempt(differs, column.line), column.line, what)) {
             return;
         }

@@ -60,7 +60,8 @@ final class ViewWriter {
         }
         String columns = view.columns().isEmpty() ? "" : " " + SchemaWriter.list(view.columns());
         target.require("SET SCHEMA " + quoted(view.scope()), view.line());
-        SQLException rejection = target.attempt("CREATE VIEW " + view.name().sql() + columns + " AS " + query.sql(), view.line());
+        SQLException rejection =
+                target.attempt("CREATE VIEW " + view.name().sql() + columns + " AS " + query.sql(), view.line());
         target.require("SET SCHEMA " + quoted(target.defaultSchema()), view.line());
         if (rejection == null) {
             created.add(new Created(view, query.doubt()));
@@ -81,7 +82,8 @@ final class ViewWriter {
             } else if (each.doubt != null) {
                 schema.report.changed(view.line(), what + " needs a test: " + each.doubt);
             } else if (failure != null) {
-                schema.report.changed(view.line(), what + " needs a test: it has not ended within " + MAX_RUN_SECONDS + " s");
+                schema.report.changed(
+                        view.line(), what + " needs a test: it has not ended within " + MAX_RUN_SECONDS + " s");
             }
         }
     }

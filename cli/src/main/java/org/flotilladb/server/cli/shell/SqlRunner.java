@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.shell;
 
-import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.Reader;
@@ -10,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.Locale;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 
 /**

@@ -1,10 +1,10 @@
 package org.flotilladb.server.cli.shell;
 
-import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.Reader;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.server.cli.common.CliException;
 
 /**
  * Splits a script into statements. Reads only to the end of the statement that it returns. So a program that writes to a
@@ -63,7 +63,8 @@ public final class StatementSplitter {
                     break;
                 }
                 if (text.length() == maxChars) {
-                    throw new CliException("the statement in line " + (line + lines(leadingBlanks(text))) + " " + SqlScanner.TOO_LONG);
+                    throw new CliException(
+                            "the statement in line " + (line + lines(leadingBlanks(text))) + " " + SqlScanner.TOO_LONG);
                 }
                 text.append((char) c);
             }
@@ -81,7 +82,9 @@ public final class StatementSplitter {
     /** Returns the white space and the comments before a statement. */
     private static CharSequence leadingBlanks(StringBuilder text) {
         String code = SqlScanner.code(text.toString());
-        return code.isBlank() ? "" : text.subSequence(0, code.length() - code.stripLeading().length());
+        return code.isBlank()
+                ? ""
+                : text.subSequence(0, code.length() - code.stripLeading().length());
     }
 
     private static int lines(CharSequence text) {

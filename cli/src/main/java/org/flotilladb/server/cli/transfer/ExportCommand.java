@@ -96,10 +96,11 @@ public final class ExportCommand implements Callable<Integer> {
             connection.setAutoCommit(false);
             try (ResultSet result = statement.executeQuery(sql)) {
                 ResultExport export = new ResultExport(result);
-long rows = export(export, fieldSeparator);
+                long rows = export(export, fieldSeparator);
                 System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
                 if (export.jsonNulls() > 0) {
-                    System.err.println("Warning: the file has the JSON value null in " + Progress.counted(export.jsonNulls(), "place", "places")
+                    System.err.println("Warning: the file has the JSON value null in "
+                            + Progress.counted(export.jsonNulls(), "place", "places")
                             + " where an import reads it as NULL. CSV keeps both apart outside of arrays and rows.");
                 }
             }

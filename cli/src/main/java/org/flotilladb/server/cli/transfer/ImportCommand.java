@@ -64,7 +64,7 @@ public final class ImportCommand implements Callable<Integer> {
         } catch (KeySpaceException e) {
             throw new CliException(e.getMessage(), e);
         } catch (ZipException | EOFException e) {
-            throw new CliException(fileName + " is truncated or damaged (" + e.getMessage() + "); fetch it again", e);
+            throw SourceFile.damaged(fileName, e);
         }
     }
 
@@ -74,7 +74,7 @@ public final class ImportCommand implements Callable<Integer> {
                 try (H2Import database = new H2Import(file, options)) {
                     database.open();
                     try (Connection connection = connectToFlotilla()) {
-                    return database.run(connection);
+                        return database.run(connection);
                     }
                 }
             }

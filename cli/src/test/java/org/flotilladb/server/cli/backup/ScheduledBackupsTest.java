@@ -117,12 +117,15 @@ class ScheduledBackupsTest {
     @Test
     @Tag("heavy")
     void instancesWithoutTheirDirectoriesServeTheLastScheduledBackup() throws Exception {
-        List<String> addresses = Stream.generate(ReservedPorts::address).limit(3).toList();
+        List<String> addresses =
+                Stream.generate(ReservedPorts::address).limit(3).toList();
         List<Connection> old = startInstances("old", addresses);
         value(old.get(0), "CREATE TABLE t (id INT PRIMARY KEY) AS SELECT x FROM SYSTEM_RANGE(1, 5000)");
         scheduleAndAwait(old.get(1));
-        DriverManager.getConnection("jdbc:flotilla://" + addresses.get(0) + "/shop").close();
-        CapturedMain backup = CapturedMain.run("backup", addresses.get(0), folder.resolve("main.backup").toString());
+        DriverManager.getConnection("jdbc:flotilla://" + addresses.get(0) + "/shop")
+                .close();
+        CapturedMain backup = CapturedMain.run(
+                "backup", addresses.get(0), folder.resolve("main.backup").toString());
         assertTrue(backup.err().contains("does not contain the database shop"), backup.toString());
         for (Connection connection : old) {
             connection.close();

@@ -2,12 +2,12 @@ package org.flotilladb.server.cli.dump;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.List;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,6 +18,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Arrays;
+import java.util.List;
 import java.util.StringJoiner;
 import java.util.zip.GZIPOutputStream;
 import org.flotilladb.server.cli.CapturedMain;
@@ -223,8 +225,11 @@ class DumpLoaderTest {
         }
         shell(0, compressed.toByteArray(), "--dialect", "postgresql");
         shell(0, dump.getBytes(UTF_16), "--dialect", "postgresql");
+        shell(0, dump.getBytes(UTF_16LE), "--dialect", "postgresql");
         load("postgresql", "\uFEFF" + dump);
-        assertEquals("é\né\né", run("SELECT v FROM t"));
+        byte[] cutOff = Arrays.copyOf(compressed.toByteArray(), compressed.size() - 12);
+        assertTrue(shell(1, cutOff, "--dialect", "postgresql").contains("is cut off or damaged"));
+        assertEquals("é\né\né\né", run("SELECT v FROM t"));
     }
 
     @Test
@@ -281,7 +286,8 @@ class DumpLoaderTest {
                 """);
         run("INSERT INTO t (n) VALUES (4)");
         assertEquals("2|3\n4|7\n6|9\n8|null", run("SELECT same, other FROM t ORDER BY n"));
-        assertTrue(report.contains("T.OTHER, which keeps the values of the dump: Flotilla computes other values"), report);
+        assertTrue(
+                report.contains("T.OTHER, which keeps the values of the dump: Flotilla computes other values"), report);
     }
 
     @Test
@@ -311,7 +317,8 @@ class DumpLoaderTest {
                 \\.
                 """);
         assertEquals("1;\"x\"\ny\\|null\n|[\u3000a]\nnil||null", run("SELECT * FROM t"));
-        assertTrue(fail("postgresql", "COPY t FROM stdin (FORCE_NULL (a));\n\\.\n").contains("the option FORCE_NULL"));
+        assertTrue(
+                fail("postgresql", "COPY t FROM stdin (FORCE_NULL (a));\n\\.\n").contains("the option FORCE_NULL"));
     }
 
     @Test

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import org.flotilladb.server.cli.common.CliException;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.shell.StatementSplitter.Statement;
 import org.junit.jupiter.api.Test;
 

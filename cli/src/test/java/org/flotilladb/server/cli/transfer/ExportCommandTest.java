@@ -2,11 +2,11 @@ package org.flotilladb.server.cli.transfer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.ArrayList;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -48,9 +48,16 @@ class ExportCommandTest extends TransferFixture {
 
     /** A type, and an expression for its values from the random numbers A and B. */
     private static final List<String> RANDOM_VALUES = List.of(
-            "TINYINT: A % 128", "SMALLINT: A % 32768", "INTEGER: A % 2147483648", "BIGINT: A", "BOOLEAN: A > 0",
-            "NUMERIC(24, 3): A / 1000.0", "NUMERIC(6, 3): A % 1000000 / 1000.0", "DECFLOAT: A || 'E' || (B % 500)",
-            "REAL: A * POWER(10, B % 19)", "DOUBLE PRECISION: A * POWER(10, B % 280)",
+            "TINYINT: A % 128",
+            "SMALLINT: A % 32768",
+            "INTEGER: A % 2147483648",
+            "BIGINT: A",
+            "BOOLEAN: A > 0",
+            "NUMERIC(24, 3): A / 1000.0",
+            "NUMERIC(6, 3): A % 1000000 / 1000.0",
+            "DECFLOAT: A || 'E' || (B % 500)",
+            "REAL: A * POWER(10, B % 19)",
+            "DOUBLE PRECISION: A * POWER(10, B % 280)",
             "DATE: DATEADD(DAY, A % 4000000, DATE '2000-01-01')",
             "TIME(9): DATEADD(NANOSECOND, ABS(A % 86400000000000), TIME '00:00:00')",
             "TIME(9) WITH TIME ZONE: DATEADD(NANOSECOND, ABS(A % 86400000000000), TIME WITH TIME ZONE '00:00:00Z')"
@@ -60,9 +67,15 @@ class ExportCommandTest extends TransferFixture {
                     + " AT TIME ZONE (INTERVAL '1' SECOND * (B % 64800))",
             "INTERVAL YEAR(9) TO MONTH: INTERVAL '1' MONTH * (A % 100000)",
             "INTERVAL DAY(9) TO SECOND(9): INTERVAL '0.000000001' SECOND * (A % 100000000000000000)",
-            "CHAR(30): ' ' || A", "VARCHAR: A || ',' || B", "VARCHAR_IGNORECASE: '=' || A", "CLOB: '\"' || A",
-            "BINARY(8): A", "VARBINARY: CAST(A AS VARCHAR)", "BLOB: CAST(A AS VARCHAR)",
-            "UUID: HASH('MD5', CAST(A AS VARCHAR))", "ENUM('a', '-b', 'c d'): ABS(A % 3) + 1",
+            "CHAR(30): ' ' || A",
+            "VARCHAR: A || ',' || B",
+            "VARCHAR_IGNORECASE: '=' || A",
+            "CLOB: '\"' || A",
+            "BINARY(8): A",
+            "VARBINARY: CAST(A AS VARCHAR)",
+            "BLOB: CAST(A AS VARCHAR)",
+            "UUID: HASH('MD5', CAST(A AS VARCHAR))",
+            "ENUM('a', '-b', 'c d'): ABS(A % 3) + 1",
             "GEOMETRY: 'POINT (' || (A / 7e0) || ' ' || B || ')'",
             "JSON: CASE ABS(B % 4) WHEN 0 THEN CAST(A AS JSON) WHEN 1 THEN CAST('' || A AS JSON) WHEN 2 THEN"
                     + " JSON_ARRAY(A, NULL NULL ON NULL) ELSE JSON_OBJECT('a': A) END");
@@ -88,12 +101,14 @@ class ExportCommandTest extends TransferFixture {
             }
         }
         columns.add("ARRAY[ROW(A, 'x'), ROW(NULL, '1'), NULL]");
-        String numbers = Stream.generate(() -> "(" + (random.nextLong() >> random.nextInt(60)) + ", " + random.nextInt() + ")")
+        String numbers = Stream.generate(
+                        () -> "(" + (random.nextLong() >> random.nextInt(60)) + ", " + random.nextInt() + ")")
                 .limit(20)
                 .collect(Collectors.joining(", "));
         execute(IntStream.range(0, columns.size())
                 .mapToObj(i -> columns.get(i) + " c" + i)
-                .collect(Collectors.joining(", ", "CREATE TABLE t AS SELECT ", " FROM (VALUES " + numbers + ") n(a, b)")));
+                .collect(Collectors.joining(
+                        ", ", "CREATE TABLE t AS SELECT ", " FROM (VALUES " + numbers + ") n(a, b)")));
         assertRoundTrip(extension, extension + ", seed " + seed);
         // Times with different offsets may be equal, but their texts are not.
         assertEquals(rows("SELECT * FROM t"), rows("SELECT * FROM copy"), "seed " + seed);

@@ -4,21 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Properties;
-import java.sql.Driver;
-import java.net.URLClassLoader;
 import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Properties;
 import org.flotilladb.server.cli.CapturedMain;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class H2ImportTest extends TransferFixture {
 
@@ -93,7 +93,10 @@ class H2ImportTest extends TransferFixture {
         Path file = directory.resolve("old.mv.db");
         importFails(file, "table B, row 4050");
         execute("INSERT INTO a VALUES (2)");
-        assertContains(succeeds("import", Files.copy(file, directory.resolve("copy.mv.db"))).out(), "Continuing job");
+        assertContains(
+                succeeds("import", Files.copy(file, directory.resolve("copy.mv.db")))
+                        .out(),
+                "Continuing job");
         assertEquals(
                 List.of("4100|4100|2"), rows("SELECT COUNT(*), COUNT(DISTINCT id), (SELECT COUNT(*) FROM a) FROM b"));
     }
@@ -127,9 +130,11 @@ class H2ImportTest extends TransferFixture {
     private List<String> inOldH2(String version, String settings, String sql, String query) throws Exception {
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {jar(version).toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
-            Driver driver = (Driver) loader.loadClass("org.h2.Driver").getConstructor().newInstance();
+            Driver driver =
+                    (Driver) loader.loadClass("org.h2.Driver").getConstructor().newInstance();
             try (Connection h2 = driver.connect(
-                            "jdbc:h2:" + directory.resolve("old") + ";USER=sa;DB_CLOSE_ON_EXIT=FALSE" + settings, new Properties());
+                            "jdbc:h2:" + directory.resolve("old") + ";USER=sa;DB_CLOSE_ON_EXIT=FALSE" + settings,
+                            new Properties());
                     Statement statement = h2.createStatement()) {
                 statement.execute(sql);
                 return rows(h2, query);
@@ -150,7 +155,8 @@ class H2ImportTest extends TransferFixture {
             ALTER TABLE prices ADD COLUMN added INT DEFAULT 3;
             CREATE TABLE copies AS SELECT number FROM prices""";
 
-    private static final String OLD_QUERY = "SELECT p.id, p.number, fixed, cost, RAWTOHEX(raw), note, seen, added," + " c.number, t.id, k.number FROM prices p, cheap c, top_view t, copies k";
+    private static final String OLD_QUERY = "SELECT p.id, p.number, fixed, cost, RAWTOHEX(raw), note, seen, added,"
+            + " c.number, t.id, k.number FROM prices p, cheap c, top_view t, copies k";
 
     @ParameterizedTest
     @CsvSource({"1.4.200, '', old.mv.db", "1.4.200, ;MV_STORE=FALSE, old.h2.db", "2.1.214, '', old.mv.db"})

@@ -1,27 +1,24 @@
 package org.flotilladb.engine.internal.backup;
 
-import java.util.function.LongSupplier;
-import org.flotilladb.engine.internal.backup.file.BackupDirectory;
-import org.flotilladb.engine.internal.backup.file.Seal;
-import org.flotilladb.engine.internal.backup.file.Passphrase;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.function.LongSupplier;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.internal.backup.file.BackupChain;
+import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
 import org.flotilladb.engine.internal.backup.file.BackupWriter;
 import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.backup.file.Passphrase;
 import org.flotilladb.engine.internal.backup.file.PendingBackup;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.backup.file.Seal;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -57,7 +54,8 @@ final class BackupJob {
     BackupInfo runScheduled(OwnedJob owned, Path directory, long timeMs, int threads) throws SQLException {
         job = owned;
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
-            return BackupErrors.converted(directory, () -> write(directory, true, Kind.SCHEDULED, () -> timeMs, workers));
+            return BackupErrors.converted(
+                    directory, () -> write(directory, true, Kind.SCHEDULED, () -> timeMs, workers));
         }
     }
 
@@ -69,7 +67,8 @@ final class BackupJob {
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
                     job = takeJob(database.jobs().of(user), "to " + path);
-                    return write(path, isDirectory, full ? Kind.FULL : Kind.INCREMENTAL, System::currentTimeMillis, workers);
+                    return write(
+                            path, isDirectory, full ? Kind.FULL : Kind.INCREMENTAL, System::currentTimeMillis, workers);
                 });
                 failure = null;
                 return info;
@@ -118,7 +117,8 @@ final class BackupJob {
         }
     }
 
-    private BackupInfo write(Path path, boolean isDirectory, Kind kind, LongSupplier timeMs, WorkerThreads workers) throws IOException {
+    private BackupInfo write(Path path, boolean isDirectory, Kind kind, LongSupplier timeMs, WorkerThreads workers)
+            throws IOException {
         Passphrase passphrase = Passphrase.ofProcess();
         try (PendingBackup pending = new PendingBackup(path, isDirectory)) {
             Path previous = pending.claim();
@@ -146,9 +146,10 @@ final class BackupJob {
     private void checkSameDatabase(BackupFile previous, Kind kind) {
         String other = previous.header().database();
         if (!other.equals(database.name())) {
-            throw BackupErrors.refused("The directory " + previous.path().getParent() + " has the backups of the database "
-                    + other + ", not of " + database.name() + ": choose another directory"
-                    + (kind == Kind.SCHEDULED ? "." : ", or take a full backup."));
+            throw BackupErrors.refused(
+                    "The directory " + previous.path().getParent() + " has the backups of the database "
+                            + other + ", not of " + database.name() + ": choose another directory"
+                            + (kind == Kind.SCHEDULED ? "." : ", or take a full backup."));
         }
     }
 

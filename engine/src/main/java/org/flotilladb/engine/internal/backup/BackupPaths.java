@@ -20,5 +20,4 @@ public final class BackupPaths {
             throw SqlErrorConverter.invalid("The path of the backup is not valid: " + e.getReason() + ".");
         }
     }
-
 }

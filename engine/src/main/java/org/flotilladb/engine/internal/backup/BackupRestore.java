@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.backup;
 
-import org.flotilladb.engine.internal.backup.file.Passphrase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -10,6 +9,7 @@ import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.backup.file.BackupChain;
 import org.flotilladb.engine.internal.backup.file.ChainReader;
+import org.flotilladb.engine.internal.backup.file.Passphrase;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -23,7 +23,7 @@ public final class BackupRestore implements VerifiedBackup {
     private final CatalogSummary catalog;
 
     private BackupRestore(BackupChain chain, Passphrase passphrase, CatalogSummary catalog) {
-this.passphrase = passphrase;
+        this.passphrase = passphrase;
         this.chain = chain;
         this.catalog = catalog;
     }
@@ -59,8 +59,10 @@ this.passphrase = passphrase;
     }
 
     /** @param replacesOriginal whether the new database takes the place of the one that was backed up, instead of being a copy */
-    void restore(RestoreTarget target, int threads, BackupListener listener, boolean replacesOriginal) throws SQLException {
-        RestoredValues values = new RestoredValues(replacesOriginal && info().database().equals(target.database()));
+    void restore(RestoreTarget target, int threads, BackupListener listener, boolean replacesOriginal)
+            throws SQLException {
+        RestoredValues values =
+                new RestoredValues(replacesOriginal && info().database().equals(target.database()));
         BackupErrors.converted(chain.newest().path(), () -> {
             checkAdministrator(target);
             StagedDatabase staged = StagedDatabase.begin(target);
@@ -84,14 +86,15 @@ this.passphrase = passphrase;
         }
     }
 
-    private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener) throws IOException {
+    private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener)
+            throws IOException {
         long totalKeys = chain.newest().trailer().keys();
         try (ChainReader keys = new ChainReader(chain, passphrase);
                 BatchLoader loader = new BatchLoader(staged, threads)) {
             listener.progress("Restoring", 0, totalKeys, 0);
             while (keys.next()) {
                 byte[] value = values.of(keys.key(), keys.value());
-if (value != null && loader.add(keys.key(), value)) {
+                if (value != null && loader.add(keys.key(), value)) {
                     listener.progress("Restoring", keys.keys(), totalKeys, keys.sizeBytes());
                 }
             }

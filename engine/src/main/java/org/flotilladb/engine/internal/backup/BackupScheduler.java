@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
-import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -103,8 +103,11 @@ public final class BackupScheduler implements BackupSchedules {
                     BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
             if (schedule != null) {
                 found.put(id, schedule);
-                databases.computeIfAbsent(id, absent -> new ScheduledDatabase(
-                        new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)), nowMs));
+                databases.computeIfAbsent(
+                        id,
+                        absent -> new ScheduledDatabase(
+                                new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)),
+                                nowMs));
             }
         });
         // A registry without jobs has no thread, so it needs no closing.

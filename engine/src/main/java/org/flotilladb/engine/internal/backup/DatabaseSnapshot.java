@@ -84,7 +84,8 @@ final class DatabaseSnapshot implements KeyCursor {
 
     private boolean describesProcess(byte[] stored, byte[] value) {
         if (startsWith(stored, jobs)) {
-            // After a restore, an import continues at its checkpoint, and a schema change removes the keys that it names.
+            // After a restore, an import continues at its checkpoint, and a schema change removes the keys that it
+            // names.
             JobRecord job = JobRecord.of(value);
             return job != null && !job.hasEnded() && (job.is(JobKind.BACKUP) || job.is(JobKind.STATISTICS));
         }

@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
-import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -107,7 +107,8 @@ public final class ScheduleFunctions {
                     ? own.name().equals(DatabaseDirectory.MAIN)
                     : names.keySet().stream().allMatch(id -> id >= own.id());
             return own.transactions().read(reader -> {
-                (seesAll ? names : Map.of(own.id(), own.name())).forEach((id, name) -> addRow(result, reader, id, name));
+                (seesAll ? names : Map.of(own.id(), own.name()))
+                        .forEach((id, name) -> addRow(result, reader, id, name));
                 return result;
             });
         });

@@ -44,7 +44,9 @@ final class ScheduledDatabase {
             return;
         }
         JobRecord last = state.job() == 0 ? null : source.jobs().find(state.job());
-        LeasedJob job = last == null || last.hasEnded() ? begin(schedule, state) : source.jobs().tryTakeOver(last.id());
+        LeasedJob job = last == null || last.hasEnded()
+                ? begin(schedule, state)
+                : source.jobs().tryTakeOver(last.id());
         if (job != null) {
             try (job) {
                 run(schedule, job);
@@ -98,7 +100,8 @@ final class ScheduledDatabase {
             ScheduleState state = state(transaction);
             if (state.job() == job.id()) {
                 state = info == null ? state : state.succeeded(info);
-                transaction.put(stateKey, (failure == null ? state : state.failed(nowMs.getAsLong(), failure)).toBytes());
+                transaction.put(
+                        stateKey, (failure == null ? state : state.failed(nowMs.getAsLong(), failure)).toBytes());
             }
             try {
                 if (failure == null) {

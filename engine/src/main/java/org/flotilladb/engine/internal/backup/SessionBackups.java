@@ -29,7 +29,7 @@ public final class SessionBackups implements DatabaseBackups {
     @Override
     public BackupInfo take(String target, boolean full, int threads, BackupListener listener) throws SQLException {
         String user = session.execute(null, h2 -> local(h2).getUser().getName());
-BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user, target, full, threads);
+        BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user, target, full, threads);
         return session.execute(null, h2 -> checkUsable(info, local(h2)));
     }
 
@@ -56,7 +56,8 @@ BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user
                 message.append(note).append(' ');
             }
         };
-        BackupInfo info = checkUsable(job(local, listener).run(local.getUser().getName(), target, full, DEFAULT_THREADS), local);
+        BackupInfo info =
+                checkUsable(job(local, listener).run(local.getUser().getName(), target, full, DEFAULT_THREADS), local);
         return message + "Wrote " + info.file() + ": " + info.summary() + ".";
     }
 
@@ -80,7 +81,10 @@ BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user
         try {
             local.getUser().checkAdmin();
             FlotillaDatabase database = CatalogMirror.of(local).owner();
-            return new BackupJob(new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()), estimateKeys(local), listener);
+            return new BackupJob(
+                    new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()),
+                    estimateKeys(local),
+                    listener);
         } catch (DbException e) {
             throw e.getSQLException();
         }

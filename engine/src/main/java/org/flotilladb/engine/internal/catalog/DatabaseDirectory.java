@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.catalog;
 
-import java.util.SortedMap;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;

@@ -36,6 +36,7 @@ public final class CompositeValues {
             }
             return ValueRow.get(type, values);
         }
-        return ValueToObjectConverter.objectToValue(session, value, Value.UNKNOWN).convertForAssignTo(type, session, null);
+        return ValueToObjectConverter.objectToValue(session, value, Value.UNKNOWN)
+                .convertForAssignTo(type, session, null);
     }
 }

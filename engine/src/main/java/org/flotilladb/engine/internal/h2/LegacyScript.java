@@ -61,8 +61,12 @@ public final class LegacyScript {
             } else if (!views.isEmpty() && mayUseView(tokens)) {
                 afterViews.add(corrected);
             } else if (!tokens.isEmpty()) {
-                out.accept(corrected, tokens.size() > 2 && tokens.get(0).is("CREATE") && tokens.get(2).is("TABLE")
-                        && !tokens.get(1).is("LINKED"));
+                out.accept(
+                        corrected,
+                        tokens.size() > 2
+                                && tokens.get(0).is("CREATE")
+                                && tokens.get(2).is("TABLE")
+                                && !tokens.get(1).is("LINKED"));
             }
         }
         for (View view : inOrderOfUse(views)) {
@@ -129,7 +133,9 @@ public final class LegacyScript {
         for (int i = 1; i < tokens.size(); i++) {
             Token token = tokens.get(i);
             int end = token.start() + token.text().length();
-            if (token.kind() != SqlTokens.Kind.WORD || !DECIMAL_TYPES.contains(token.text()) || !isType(code, tokens, i)) {
+            if (token.kind() != SqlTokens.Kind.WORD
+                    || !DECIMAL_TYPES.contains(token.text())
+                    || !isType(code, tokens, i)) {
                 continue;
             }
             Matcher unlimited = UNLIMITED.matcher(code).region(end, code.length());
@@ -147,7 +153,8 @@ public final class LegacyScript {
         Token before = tokens.get(index - 1);
         if (before.is("AS")) {
             int end = tokens.get(index).start() + tokens.get(index).text().length();
-            return CAST_END.matcher(code).region(end, code.length()).lookingAt() || SqlTokens.begins(tokens, "CREATE", "DOMAIN");
+            return CAST_END.matcher(code).region(end, code.length()).lookingAt()
+                    || SqlTokens.begins(tokens, "CREATE", "DOMAIN");
         }
         // A column definition begins after a comma or a parenthesis, with the name and then the type.
         int mark = before.start() - 1;

@@ -6,7 +6,6 @@ import org.h2.command.Prepared;
 import org.h2.command.dml.RunScriptCommand;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
-import org.h2.util.ScriptReader;
 
 /** The statements in the file of RUNSCRIPT, which H2 opens, decrypts and splits. Used by one thread. */
 public final class ScriptFile implements AutoCloseable {

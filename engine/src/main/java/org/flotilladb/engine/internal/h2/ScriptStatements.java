@@ -21,7 +21,8 @@ public final class ScriptStatements {
             @Override
             public int read(char[] buffer, int offset, int length) throws IOException {
                 if (unreturnedChars > maxChars) {
-                    throw new IOException("the statement after the semicolon in line " + line + " " + SqlScanner.TOO_LONG);
+                    throw new IOException(
+                            "the statement after the semicolon in line " + line + " " + SqlScanner.TOO_LONG);
                 }
                 int count = in.read(buffer, offset, (int) Math.min(length, maxChars));
                 unreturnedChars += Math.max(0, count);

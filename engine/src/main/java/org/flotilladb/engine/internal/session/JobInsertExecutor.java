@@ -1,11 +1,5 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.internal.h2.CompositeValues;
-import org.h2.message.DbException;
-import org.h2.value.Value;
-import org.h2.expression.Parameter;
-import org.h2.jdbc.JdbcConnection;
-import org.h2.engine.SessionLocal;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -16,10 +10,16 @@ import java.util.Set;
 import java.util.function.Function;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
+import org.flotilladb.engine.internal.h2.CompositeValues;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Parameter;
+import org.h2.jdbc.JdbcConnection;
+import org.h2.message.DbException;
+import org.h2.value.Value;
 
 /**
  * Inserts the rows of a job as one batch, which needs no locks and no lookups. If the batch fails, an explicit
@@ -151,7 +151,10 @@ final class JobInsertExecutor implements JobInserts {
             for (Object[] row : rows) {
                 for (Object value : row) {
                     if (value instanceof Object[] || value instanceof List) {
-                        typed = typed != null ? typed : local.prepare(statement(insertSql, columns, 1)).getParameters();
+                        typed = typed != null
+                                ? typed
+                                : local.prepare(statement(insertSql, columns, 1))
+                                        .getParameters();
                         value = composite(value, typed.get(parameter % columns), local);
                     }
                     insert.setObject(++parameter, value);

@@ -1,16 +1,16 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.internal.h2.LegacyScript;
-import java.sql.PreparedStatement;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.Writer;
 import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.h2.LegacyScript;
 import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
@@ -71,7 +71,8 @@ final class ScriptExecutor {
             Path copy = Files.createTempFile("flotilla-script", ".sql");
             try {
                 try (Writer out = Files.newBufferedWriter(copy)) {
-                    LegacyScript.correct(file::next, true, (sql, hasRows) -> out.append(sql).append("\n;"));
+                    LegacyScript.correct(
+                            file::next, true, (sql, hasRows) -> out.append(sql).append("\n;"));
                 }
                 String sql = "RUNSCRIPT FROM ? FROM_1X";
                 return session.execute(sql, h2 -> {

@@ -17,7 +17,8 @@ class OldAndLongScriptsTest {
                 CREATE TABLE T(NUMBER DECIMAL, A INT, DEC NUMBER NOT NULL, B DECIMAL(65535, 32767), C DECIMAL(5), D VARCHAR DEFAULT 'a DECIMAL');
                 CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS NUMERIC) FROM T""";
         List<String> corrected = new ArrayList<>();
-        LegacyScript.correct(new ScriptStatements(new StringReader(script))::next, true, (sql, hasRows) -> corrected.add(sql));
+        LegacyScript.correct(
+                new ScriptStatements(new StringReader(script))::next, true, (sql, hasRows) -> corrected.add(sql));
         assertEquals("""
                 CREATE TABLE T(NUMBER DECFLOAT, A INT, DEC DECFLOAT NOT NULL, B DECFLOAT, C DECIMAL(5), D VARCHAR DEFAULT 'a DECIMAL');
                 CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS DECFLOAT) FROM T""", String.join(";", corrected));

@@ -63,7 +63,8 @@ record CopyFormat(int delimiter, String nullText, int quote, int escape, boolean
                     options.put(option.keyword(), "");
                 }
             } else {
-                throw new DumpException(option.line(), "the option " + option.text() + " of COPY is not supported; remove it");
+                throw new DumpException(
+                        option.line(), "the option " + option.text() + " of COPY is not supported; remove it");
             }
             in.accept(",");
         }

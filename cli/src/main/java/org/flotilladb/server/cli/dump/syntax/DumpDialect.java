@@ -1,8 +1,12 @@
 package org.flotilladb.server.cli.dump.syntax;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
 
 /** The database that wrote a dump. */
 public enum DumpDialect {
@@ -51,6 +55,23 @@ public enum DumpDialect {
             }
         }
         return Optional.ofNullable(found);
+    }
+
+    /** Rejects a file that is not SQL of this dialect. */
+    public void check(SourceFile file) throws IOException {
+        String name = file.name();
+        String start = new String(file.head().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+        if (start.startsWith("PGDMP") || start.startsWith("toc.dat")) {
+            throw new CliException(name + " is an archive of pg_dump; convert it with: pg_restore -f dump.sql " + name);
+        }
+        if (start.startsWith("SQLite format 3")) {
+            throw new CliException(name + " is a database of SQLite; dump it with: sqlite3 " + name + " .dump");
+        }
+        DumpDialect found = recognize(start).orElse(this);
+        // Some tools write the names of SQLite in backticks, as MySQL does.
+        if (found != this && !(this == SQLITE && start.contains("BEGIN TRANSACTION"))) {
+            throw new CliException(found.advice(name));
+        }
     }
 
     /** The advice for a dump of this dialect that was given without the option, or with another dialect. */

@@ -104,7 +104,8 @@ final class DumpInput {
 
     void append(int c) {
         if (unsupported != null && (c & 0x80) != 0) {
-            throw new DumpException(line, "the encoding " + unsupported + " is not supported; create the dump in UTF-8");
+            throw new DumpException(
+                    line, "the encoding " + unsupported + " is not supported; create the dump in UTF-8");
         }
         if (tokenLength >= maxTokenBytes) {
             throw tooLarge(tokenLine);
@@ -181,7 +182,8 @@ final class DumpInput {
             // In encodings such as Shift JIS and GBK, a byte of a character may equal a backslash.
             default -> key.matches("(win|cp)125\\d") ? "windows-" + key.substring(key.length() - 4) : "";
         };
-        // mysqldump also names the encoding of the client that once created a view or a trigger, whose text is mostly ASCII.
+        // mysqldump also names the encoding of the client that once created a view or a trigger, whose text is mostly
+        // ASCII.
         unsupported = javaName.isEmpty() || !Charset.isSupported(javaName) ? name : null;
         charset = unsupported == null ? Charset.forName(javaName) : StandardCharsets.UTF_8;
     }

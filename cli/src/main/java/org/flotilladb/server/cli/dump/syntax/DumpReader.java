@@ -179,7 +179,8 @@ public final class DumpReader {
         if (first.is("COPY")) {
             TokenCursor in = new TokenCursor(tokens, first.line());
             if (!in.skipPast("FROM", "STDIN")) {
-                throw new DumpException(first.line(), "only COPY ... FROM stdin is supported; import a file with 'flotilla import'");
+                throw new DumpException(
+                        first.line(), "only COPY ... FROM stdin is supported; import a file with 'flotilla import'");
             }
             CopyFormat format = CopyFormat.read(in);
             tokenizer.beginCopy(format);

@@ -257,7 +257,7 @@ final class DumpTokenizer {
 
     /** Skips the rest of the line of a COPY statement. */
     void beginCopy(CopyFormat format) throws IOException {
-copy = format;
+        copy = format;
         restOfLine();
     }
 

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import java.util.stream.Collectors;
 import de.siegmar.fastcsv.reader.CsvCallbackHandler;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
@@ -14,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
 
 /** Reads the rows of a CSV file. FastCSV splits the fields. Used by one thread at a time. */

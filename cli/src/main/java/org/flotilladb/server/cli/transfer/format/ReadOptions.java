@@ -18,7 +18,10 @@ public final class ReadOptions {
     @Option(names = "--header-line", paramLabel = "N", description = "The line with the names of the columns.")
     Integer headerLine;
 
-    @Option(names = "--skip", paramLabel = "N", description = "Skip N lines before the header, or before the first row.")
+    @Option(
+            names = "--skip",
+            paramLabel = "N",
+            description = "Skip N lines before the header, or before the first row.")
     Integer skippedLines;
 
     @Option(names = "--no-header", description = "The first line is a row. Fields fill the columns in their order.")

@@ -1,22 +1,29 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.OutputStream;
+import java.io.Reader;
+import java.io.Writer;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
 import org.flotilladb.server.cli.common.CliException;
 
 /** The bytes of a file, which can be read repeatedly. Decompresses gzip. */
 public final class SourceFile implements Closeable {
     private static final int BUFFER_BYTES = 1 << 16;
-    private static final int HEAD_BYTES = 4096;
+    /** The format and the dialect of a file show within these bytes. */
+    public static final int HEAD_BYTES = 8192;
 
     private final String name;
     private final Path path;
@@ -46,18 +53,48 @@ public final class SourceFile implements Closeable {
         if (Files.isRegularFile(path)) {
             return new SourceFile(name, path.toRealPath(), false);
         }
-        try (InputStream pipe = Files.newInputStream(path)) {
+        if (!Files.exists(path)) {
+            throw new NoSuchFileException(name);
+        }
+        // The stream of a channel fails on a pipe, because it asks for the position.
+        try (InputStream pipe = new FileInputStream(path.toFile())) {
             return copy(name, pipe);
         }
     }
 
-    private static SourceFile copy(String name, InputStream in) throws IOException {
-        Path copy = Files.createTempFile("flotilla-import", ".tmp");
-        copy.toFile().deleteOnExit();
+    /** Reads the stream to its end. */
+    public static SourceFile copy(String name, InputStream in) throws IOException {
+        Path copy = temporary();
         try (OutputStream out = Files.newOutputStream(copy)) {
             in.transferTo(out);
         }
         return new SourceFile(name, copy, true);
+    }
+
+    private static Path temporary() throws IOException {
+        Path file = Files.createTempFile("flotilla-import", ".tmp");
+        file.toFile().deleteOnExit();
+        return file;
+    }
+
+    /** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
+    public SourceFile withAsciiBytes() throws IOException {
+        Charset marked = TextEncoding.marked(head());
+        if (marked == null || marked.equals(StandardCharsets.UTF_8)) {
+            return this;
+        }
+        Path copy = temporary();
+        try (Reader in = new InputStreamReader(open(), marked.newDecoder());
+                Writer out = Files.newBufferedWriter(copy)) {
+            in.transferTo(out);
+        }
+        return new SourceFile(name, copy, true);
+    }
+
+    /** Explains an exception of gzip or of a decoder. */
+    public static CliException damaged(String name, IOException cause) {
+        return new CliException(
+                name + " is cut off or damaged (" + cause.getMessage() + "); create or copy it again", cause);
     }
 
     /** The name that the user has given. */
@@ -92,7 +129,8 @@ public final class SourceFile implements Closeable {
     /** Reads the whole file. */
     public long checksum() throws IOException {
         try (CheckedInputStream in = new CheckedInputStream(open(), new CRC32C())) {
-            return in.transferTo(OutputStream.nullOutputStream()) << Integer.SIZE | in.getChecksum().getValue();
+            return in.transferTo(OutputStream.nullOutputStream()) << Integer.SIZE
+                    | in.getChecksum().getValue();
         }
     }
 

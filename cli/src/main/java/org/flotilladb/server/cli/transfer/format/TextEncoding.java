@@ -54,7 +54,7 @@ final class TextEncoding {
     }
 
     /** Returns the encoding that a byte order mark or the zero bytes of UTF-16 show, or null. */
-    private static Charset marked(String head) {
+    static Charset marked(String head) {
         if (head.startsWith("\u00ff\u00fe\0\0")) {
             return Charset.forName("UTF-32LE");
         } else if (head.startsWith("\0\0\u00fe\u00ff")) {

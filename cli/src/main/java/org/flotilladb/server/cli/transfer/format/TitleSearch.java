@@ -27,7 +27,8 @@ final class TitleSearch {
         }
         SourceRow first = title.get(0);
         long line = rows.get(header).line();
-        throw new CliException("line " + line + " has " + CsvLayout.used(rows.get(header)) + " values, but line " + first.line() + " has "
+        throw new CliException("line " + line + " has " + CsvLayout.used(rows.get(header)) + " values, but line "
+                + first.line() + " has "
                 + CsvLayout.used(first) + ". If the table begins in line " + line + ", add --skip " + (line - 1)
                 + ". If it begins in line " + first.line() + ", add --skip " + (first.line() - 1)
                 + ", and correct line " + line + " or name another --separator");
@@ -45,7 +46,8 @@ final class TitleSearch {
             return true;
         }
         // Narrower rows with numbers in their first column are a table of their own.
-        boolean hasRows = title.stream().skip(1).filter(row -> isNumeric(row.value(0))).count() > 1;
+        boolean hasRows =
+                title.stream().skip(1).filter(row -> isNumeric(row.value(0))).count() > 1;
         return !hasRows && namesNumbers(names, rows.subList(header + 1, rows.size()));
     }
 

@@ -7,7 +7,6 @@ import java.util.List;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.table.TableColumn;
-import org.flotilladb.server.cli.transfer.types.FileSurvey;
 import org.flotilladb.server.cli.transfer.types.InvalidValueException;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
@@ -15,7 +14,6 @@ import org.flotilladb.server.cli.transfer.types.ValueConverter;
 final class BatchReader {
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
-
 
     /**
      * The rows of one transaction.
@@ -63,7 +61,8 @@ final class BatchReader {
             if (row == null) {
                 break;
             }
-            sizeBytes += fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
+            sizeBytes +=
+                    fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
             Object[] converted = new Object[fields.length];
             RejectedRow rejection = convert(row, converted);
             if (rejection == null) {

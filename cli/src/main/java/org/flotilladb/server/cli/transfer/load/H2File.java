@@ -1,13 +1,13 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import java.util.Properties;
-import java.sql.Driver;
 import java.io.IOException;
 import java.sql.Connection;
+import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.factory.SkippedDefinitions;
@@ -56,7 +56,9 @@ public final class H2File {
         try {
             return openWhole(url, options);
         } catch (SQLException e) {
-            throw cannotOpen(e, "if its URL had settings, add them with --h2-settings; if it is older than H2 2.2, add --h2-jar");
+            throw cannotOpen(
+                    e,
+                    "if its URL had settings, add them with --h2-settings; if it is older than H2 2.2, add --h2-jar");
         }
     }
 
@@ -120,7 +122,8 @@ public final class H2File {
                     "the file does not begin like a database of H2; it is damaged, or has another format");
         }
         if (format > READABLE_FORMAT) {
-            throw new CliException("a newer H2 than 2.5 has written this file; add --h2-jar with the jar of that version");
+            throw new CliException(
+                    "a newer H2 than 2.5 has written this file; add --h2-jar with the jar of that version");
         }
         if (format < READABLE_FORMAT) {
             String version = format == 1 ? "1.4.200" : "2.1.214";

@@ -70,8 +70,8 @@ public final class H2Import implements AutoCloseable {
         }
         H2Definitions definitions = new H2Definitions(source);
         if (old != null) {
-definitions.leftOut().addAll(old.leftOut());
-}
+            definitions.leftOut().addAll(old.leftOut());
+        }
         List<TableName> tables = tables();
         System.out.println("File: H2 database, " + tables.size() + (tables.size() == 1 ? " table" : " tables"));
         if (options.dryRun) {
@@ -251,9 +251,9 @@ definitions.leftOut().addAll(old.leftOut());
     @Override
     public void close() throws IOException, SQLException {
         try (old) {
-if (source != null) {
-source.close();
-}
-}
+            if (source != null) {
+                source.close();
+            }
+        }
     }
 }

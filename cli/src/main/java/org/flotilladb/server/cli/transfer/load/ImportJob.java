@@ -1,15 +1,12 @@
 package org.flotilladb.server.cli.transfer.load;
 
-import org.flotilladb.server.cli.transfer.format.SourceFile;
 import java.io.IOException;
-import java.util.Map;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
 import java.util.function.Function;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
@@ -19,6 +16,8 @@ import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.ProgressBar;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.table.TableName;
 
@@ -29,15 +28,13 @@ final class ImportJob implements AutoCloseable {
 
     private static final int MAX_BATCH_KEYS = 4000;
 
-    private static final long PRINT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(3);
-
     private final Connection connection;
     private final DatabaseJobs jobs;
     private final JobInserts inserts;
     private final String description;
+    private final ProgressBar bar = ProgressBar.onStandardError();
     private OwnedJob job;
     private ImportCheckpoint committed = ImportCheckpoint.START;
-    private long printedNs = System.nanoTime();
 
     /** Tells whether a checkpoint was taken in this file. */
     interface ContentTest {
@@ -50,14 +47,16 @@ final class ImportJob implements AutoCloseable {
      *
      * @param target the end of the description
      */
-    ImportJob(Connection connection, SourceFile file, String target, ContentTest content) throws IOException, SQLException {
+    ImportJob(Connection connection, SourceFile file, String target, ContentTest content)
+            throws IOException, SQLException {
         this.connection = connection;
         this.jobs = connection.unwrap(DatabaseJobs.class);
         this.inserts = connection.unwrap(JobInserts.class);
         this.description = "import " + file.fullName() + target;
         String earlier = description;
         for (Map.Entry<String, byte[]> each : jobs.unfinished(JobKind.IMPORT).entrySet()) {
-            boolean hasOtherPath = each.getKey().endsWith(target) && !each.getKey().equals(description);
+            boolean hasOtherPath =
+                    each.getKey().endsWith(target) && !each.getKey().equals(description);
             if (hasOtherPath && content.fits(ImportCheckpoint.of(each.getValue()))) {
                 earlier = each.getKey();
             }
@@ -126,9 +125,9 @@ final class ImportJob implements AutoCloseable {
 
     void progress(TableName table, long totalRows) {
         job.progress("loading " + table, committed.readRows(), totalRows);
-        if (System.nanoTime() - printedNs >= PRINT_INTERVAL_NS) {
-            printedNs = System.nanoTime();
-            System.err.printf(Locale.ROOT, "%s: %,d of %s%n", table, committed.readRows(), rows(totalRows));
+        bar.rows(SourceRow.printable(table.toString()), committed.readRows(), totalRows);
+        if (committed.readRows() == totalRows) {
+            bar.close();
         }
     }
 
@@ -161,6 +160,7 @@ final class ImportJob implements AutoCloseable {
 
     @Override
     public void close() {
+        bar.close();
         if (job != null) {
             job.close();
         }

@@ -53,7 +53,10 @@ public final class ImportOptions {
             description = "The password of this user. Without a value the command asks for it.")
     String h2Password = "";
 
-    @Option(names = "--h2-jar", paramLabel = "FILE", description = "The jar of H2 1.4, 2.0 or 2.1, for a file of that version.")
+    @Option(
+            names = "--h2-jar",
+            paramLabel = "FILE",
+            description = "The jar of H2 1.4, 2.0 or 2.1, for a file of that version.")
     Path h2Jar;
 
     @Option(

@@ -195,8 +195,13 @@ final class ImportPlan {
 
     /** Throws if the values of the field are ambiguous for this column. */
     ValueConverter converter(int field, TableColumn column) {
-        return new ValueConverter(survey, field, column, other -> !createsTable
-                && mappings.stream().anyMatch(each -> each.field == other && !ValueConverter.isNumber(each.column)));
+        return new ValueConverter(
+                survey,
+                field,
+                column,
+                other -> !createsTable
+                        && mappings.stream()
+                                .anyMatch(each -> each.field == other && !ValueConverter.isNumber(each.column)));
     }
 
     String createSql() {

@@ -63,7 +63,8 @@ final class OldH2File implements AutoCloseable {
         Path script = directory.resolve("script.sql");
         String user;
         boolean isVersion1;
-        String url = url("old", options.h2Settings) + ";IFEXISTS=TRUE" + (H2File.isPageStore(file) ? ";MV_STORE=FALSE" : "");
+        String url =
+                url("old", options.h2Settings) + ";IFEXISTS=TRUE" + (H2File.isPageStore(file) ? ";MV_STORE=FALSE" : "");
         try (URLClassLoader loader = new URLClassLoader(
                         new URL[] {options.h2Jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader());
                 Connection old = H2File.logIn(driver(loader), url, options);
@@ -72,8 +73,10 @@ final class OldH2File implements AutoCloseable {
             isVersion1 = old.getMetaData().getDatabaseMajorVersion() == 1;
             statement.execute("SCRIPT NOPASSWORDS TO '" + script.toString().replace("'", "''") + "' CHARSET 'UTF-8'");
         } catch (SQLException e) {
-            throw H2File.cannotOpen(e, "check that " + options.h2Jar + " is the version of the application, and add the"
-                    + " settings of its URL with --h2-settings");
+            throw H2File.cannotOpen(
+                    e,
+                    "check that " + options.h2Jar + " is the version of the application, and add the"
+                            + " settings of its URL with --h2-settings");
         }
         Files.delete(copy);
         return load(script, user, isVersion1);
@@ -97,20 +100,26 @@ final class OldH2File implements AutoCloseable {
 
     private Connection load(Path script, String user, boolean isVersion1) throws IOException {
         // The other settings concern the old file, or no longer exist.
-        String settings = options.h2Settings == null ? null : Arrays.stream(options.h2Settings.split(";"))
-                .filter(each -> each.toUpperCase(Locale.ROOT).matches("(MODE|DATABASE_TO_\\w+|CASE_INSENSITIVE_\\w+|NON_KEYWORDS)=.*"))
-                .collect(Collectors.joining(";"));
+        String settings = options.h2Settings == null
+                ? null
+                : Arrays.stream(options.h2Settings.split(";"))
+                        .filter(each -> each.toUpperCase(Locale.ROOT)
+                                .matches("(MODE|DATABASE_TO_\\w+|CASE_INSENSITIVE_\\w+|NON_KEYWORDS)=.*"))
+                        .collect(Collectors.joining(";"));
         // H2 would keep the replaced pages of 45 s in the file.
         String url = url("new", settings) + ";RETENTION_TIME=0;LAZY_QUERY_EXECUTION=TRUE";
         try {
             h2 = DriverManager.getConnection(url, user, "");
             OldH2Scripts.run(h2, script, isVersion1)
-                    .forEach((sql, cause) -> leftOut.add(H2Definitions.head(sql.strip()) + ": " + ImportJob.message(cause)));
+                    .forEach((sql, cause) ->
+                            leftOut.add(H2Definitions.head(sql.strip()) + ": " + ImportJob.message(cause)));
             Files.delete(script);
             return h2;
         } catch (SQLException e) {
             throw new CliException(
-                    "the present H2 rejects a table or a row of the file: " + ErrorFormatter.of(e) + "; change it in the old database", e);
+                    "the present H2 rejects a table or a row of the file: " + ErrorFormatter.of(e)
+                            + "; change it in the old database",
+                    e);
         }
     }
 
@@ -121,9 +130,9 @@ final class OldH2File implements AutoCloseable {
 
     @Override
     public void close() throws IOException, SQLException {
-if (h2 != null) {
-h2.close();
-}
+        if (h2 != null) {
+            h2.close();
+        }
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Files.deleteIfExists(file);

@@ -1,9 +1,5 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import java.util.regex.Pattern;
-import java.util.Locale;
-import java.util.List;
-import java.util.HashMap;
 import java.math.BigDecimal;
 import java.time.LocalDate;
 import java.time.LocalTime;
@@ -11,7 +7,11 @@ import java.time.OffsetDateTime;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 
 /** What all values of one column of a file have in common. Its memory does not depend on the number of rows. */
@@ -98,7 +98,9 @@ final class ColumnProfile {
         if (DateTimeText.dependsOnOrder(value)) {
             Temporal monthFirst = DateTimeText.parse(value, false);
             dateOrder.add(line, value, time, monthFirst);
-            hasOpenDateOrder |= time != null && monthFirst != null && !time.equals(monthFirst)
+            hasOpenDateOrder |= time != null
+                    && monthFirst != null
+                    && !time.equals(monthFirst)
                     && value.charAt(NumberText.afterDigits(value, 0)) != '.';
             time = time == null ? monthFirst : time;
         }
@@ -134,7 +136,11 @@ final class ColumnProfile {
             while (!part.equals("third") && !Character.isLetterOrDigit(value.charAt(at))) {
                 at++;
             }
-            spelled(line, value, part, (digits == 0 ? "name" : digits == 4 ? "year" : "number") + value.substring(mark, at));
+            spelled(
+                    line,
+                    value,
+                    part,
+                    (digits == 0 ? "name" : digits == 4 ? "year" : "number") + value.substring(mark, at));
             if (digits == 1 || (digits == 2 && value.charAt(start) == '0')) {
                 spelled(line, value, part + " below ten", digits == 1 ? "without zero" : "with zero");
             }

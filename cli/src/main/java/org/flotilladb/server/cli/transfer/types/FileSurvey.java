@@ -1,14 +1,14 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
-import java.util.function.IntPredicate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.transfer.format.RowFile;
 import org.flotilladb.server.cli.transfer.format.RowSource;
@@ -237,7 +237,8 @@ public final class FileSurvey {
     }
 
     private static ChosenType unlike(ValueTally cause) {
-        return new ChosenType("VARCHAR", "text, because " + cause.example() + ", in another format than an earlier value");
+        return new ChosenType(
+                "VARCHAR", "text, because " + cause.example() + ", in another format than an earlier value");
     }
 
     private ChosenType dateType(int column, String sql) {

@@ -48,8 +48,8 @@ final class NumberStyle {
         Habit zeros = hasExponent ? Habit.TRAILING_ZEROS_BEFORE_EXPONENT : Habit.TRAILING_ZEROS;
         observePadding(zeros, places, places > 0 && plain.charAt(end - 1) == '0');
         if (hasExponent) {
-observeExponent(plain, end);
-}
+            observeExponent(plain, end);
+        }
         observe(Habit.NO_GROUP_MARKS, value.length() == plain.length(), point - start);
         if (number.signum() > 0) {
             observe(Habit.PLUS, start > 0, 0);

@@ -1,10 +1,6 @@
 package org.flotilladb.server.cli.transfer.types;
 
-import java.util.Arrays;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import java.sql.Types;
-import java.util.function.IntPredicate;
-import java.util.List;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
@@ -13,9 +9,12 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
+import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -252,7 +251,9 @@ public final class ValueConverter {
 
     /** H2 parses bytes as JSON. The elements of an array must have one type, so a string becomes bytes too. */
     private static Object json(String value, SourceRow.Kind kind) {
-        String json = kind == SourceRow.Kind.STRING ? '"' + new String(JsonStringEncoder.getInstance().quoteAsString(value)) + '"' : value;
+        String json = kind == SourceRow.Kind.STRING
+                ? '"' + new String(JsonStringEncoder.getInstance().quoteAsString(value)) + '"'
+                : value;
         return json.isEmpty() ? null : json.getBytes(StandardCharsets.UTF_8);
     }
 

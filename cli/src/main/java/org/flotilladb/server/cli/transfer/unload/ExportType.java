@@ -1,9 +1,9 @@
 package org.flotilladb.server.cli.transfer.unload;
 
-import java.util.Locale;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Types;
+import java.util.Locale;
 
 /** How export writes the values of a column. */
 enum ExportType {

@@ -42,8 +42,8 @@ class FileSurveyTest {
     private List<Object> converted(List<String> values) throws IOException {
         FileSurvey survey = survey(values);
         String type = TableColumn.planned("c", survey.type(0).sql()).type();
-        ValueConverter converter =
-                new ValueConverter(survey, 0, new TableColumn("c", type, 38, 6, List.of(), false, false, false), other -> false);
+        ValueConverter converter = new ValueConverter(
+                survey, 0, new TableColumn("c", type, 38, 6, List.of(), false, false, false), other -> false);
         return values.stream()
                 .map(value -> converter.convert(value, SourceRow.Kind.FIELD))
                 .toList();

@@ -40,7 +40,8 @@ public record BackupChain(List<BackupFile> files) {
                     child.path(), "is an incremental backup and needs " + name + ", which is not in its directory");
         }
         BackupFile parent = BackupFile.read(child.path().resolveSibling(name));
-        if (parent.header().id() != child.header().parentId() || parent.info().isEncrypted() != child.info().isEncrypted()) {
+        if (parent.header().id() != child.header().parentId()
+                || parent.info().isEncrypted() != child.info().isEncrypted()) {
             throw new DamagedBackupException(
                     child.path(), "is an incremental backup and needs " + name + ", which was replaced");
         }

@@ -51,10 +51,13 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
             out.writeUTF(parentName);
             out.writeLong(parentId);
             if (seal != null) {
- seal.writeTo(out);
-}
+                seal.writeTo(out);
+            }
             ByteBuffer all = ByteBuffer.allocate(PREFIX_BYTES + fields.size() + Integer.BYTES);
-            all.put(MAGIC).putInt(seal == null ? FORMAT : ENCRYPTED_FORMAT).putInt(fields.size()).put(fields.toByteArray());
+            all.put(MAGIC)
+                    .putInt(seal == null ? FORMAT : ENCRYPTED_FORMAT)
+                    .putInt(fields.size())
+                    .put(fields.toByteArray());
             return withChecksum(all, 0, 0);
         }
     }
@@ -120,7 +123,13 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
         }
         DataInputStream in =
                 new DataInputStream(new ByteArrayInputStream(bytes, PREFIX_BYTES, bytes.length - PREFIX_BYTES));
-        return new Header(in.readLong(), in.readUTF(), in.readLong(), in.readUTF(), in.readLong(), format == FORMAT ? null : Seal.read(in));
+        return new Header(
+                in.readLong(),
+                in.readUTF(),
+                in.readLong(),
+                in.readUTF(),
+                in.readLong(),
+                format == FORMAT ? null : Seal.read(in));
     }
 
     /** Whether a file begins like a backup. This is also true for an empty file. */
@@ -166,7 +175,7 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
                 header.database(),
                 Instant.ofEpochMilli(header.timeMs()),
                 header.isIncremental(),
- header.seal() != null,
+                header.seal() != null,
                 trailer.keys(),
                 trailer.entries(),
                 sizeBytes);

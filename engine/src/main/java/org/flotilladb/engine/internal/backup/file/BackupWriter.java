@@ -38,7 +38,14 @@ public final class BackupWriter implements Closeable {
      * @param parent {@link BackupChain#EMPTY} for a full backup
      * @param seal from {@link Passphrase#sealAfter}
      */
-    public BackupWriter(Path file, String database, long timeMs, BackupChain parent, Passphrase passphrase, Seal seal, Executor compressors)
+    public BackupWriter(
+            Path file,
+            String database,
+            long timeMs,
+            BackupChain parent,
+            Passphrase passphrase,
+            Seal seal,
+            Executor compressors)
             throws IOException {
         long id = ThreadLocalRandom.current().nextLong();
         this.header = new BackupFile.Header(
@@ -46,8 +53,9 @@ public final class BackupWriter implements Closeable {
                 database,
                 timeMs,
                 parent.isEmpty() ? "" : parent.newest().path().getFileName().toString(),
-                parent.isEmpty() ? 0 : parent.newest().header().id(), seal);
-this.cipher = passphrase.cipher(header);
+                parent.isEmpty() ? 0 : parent.newest().header().id(),
+                seal);
+        this.cipher = passphrase.cipher(header);
         this.channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING);
         this.out = Channels.newOutputStream(channel);
         this.blocks = new BlockWriter(out, id, cipher, compressors);
@@ -82,7 +90,7 @@ this.cipher = passphrase.cipher(header);
             return false;
         }
         long blockCount = blocks.finish();
-int checksum = cipher == null ? content.value() : cipher.hide(content.value());
+        int checksum = cipher == null ? content.value() : cipher.hide(content.value());
         out.write(new BackupFile.Trailer(content.keys(), entries, blockCount, checksum).toBytes(header.id()));
         channel.force(true);
         return true;

@@ -39,13 +39,17 @@ final class BlockCipher {
 
     /** Hides the checksum of the content, with which a reader could test guesses. */
     int hide(int checksum) {
-        ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + TAG_BITS / Byte.SIZE).putInt(checksum);
+        ByteBuffer bytes =
+                ByteBuffer.allocate(Integer.BYTES + TAG_BITS / Byte.SIZE).putInt(checksum);
         encrypt(bytes.array(), 0, Integer.BYTES, -1, true);
         return bytes.getInt(0);
     }
 
     private Cipher cipher(int mode, long index, boolean isLast) throws GeneralSecurityException {
-        byte[] nonce = ByteBuffer.allocate(NONCE_BYTES).putLong(index).putInt(isLast ? 1 : 0).array();
+        byte[] nonce = ByteBuffer.allocate(NONCE_BYTES)
+                .putLong(index)
+                .putInt(isLast ? 1 : 0)
+                .array();
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(mode, key, new GCMParameterSpec(TAG_BITS, nonce));
         return cipher;

@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.backup.file;
 
-import java.security.GeneralSecurityException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
@@ -22,7 +22,7 @@ final class BlockReader implements Closeable {
     private int at;
 
     BlockReader(BackupFile file, BlockCipher cipher) throws IOException {
-this.cipher = cipher;
+        this.cipher = cipher;
         this.file = file;
         this.in = new RandomAccessFile(file.path().toFile(), "r");
         this.offset = file.blocksOffset();

@@ -29,7 +29,7 @@ final class BlockWriter {
     private long blocks;
 
     BlockWriter(OutputStream out, long id, BlockCipher cipher, Executor compressors) {
-this.cipher = cipher;
+        this.cipher = cipher;
         this.out = out;
         this.id = id;
         this.compressors = compressors;
@@ -97,8 +97,8 @@ this.cipher = cipher;
                 throw new IllegalStateException(length + " bytes need more than " + count + " after compression");
             }
             if (cipher != null) {
-count = cipher.encrypt(stored.array(), Integer.BYTES, count, index, isLast);
-}
+                count = cipher.encrypt(stored.array(), Integer.BYTES, count, index, isLast);
+            }
             stored.putInt(count).position(Integer.BYTES + count);
             return BackupFile.withChecksum(stored, id, index);
         } finally {

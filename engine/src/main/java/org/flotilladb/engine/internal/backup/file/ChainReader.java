@@ -21,7 +21,7 @@ public final class ChainReader implements Closeable {
     private byte[] value;
 
     public ChainReader(BackupChain chain, Passphrase passphrase) {
-this.passphrase = passphrase;
+        this.passphrase = passphrase;
         this.chain = chain;
     }
 
@@ -30,7 +30,7 @@ this.passphrase = passphrase;
         // The files are opened here, so that close() releases them after a failure.
         while (readers.size() < chain.files().size()) {
             BackupFile file = chain.files().get(readers.size());
-EntryReader reader = new EntryReader(file, passphrase.cipher(file), readers.size());
+            EntryReader reader = new EntryReader(file, passphrase.cipher(file), readers.size());
             readers.add(reader);
             advance(reader);
         }

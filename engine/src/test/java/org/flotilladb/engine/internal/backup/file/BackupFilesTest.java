@@ -6,16 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.StandardOpenOption;
-import java.nio.ByteBuffer;
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +54,14 @@ class BackupFilesTest {
         try (PendingBackup pending = new PendingBackup(folder, true)) {
             Path previous = pending.claim();
             BackupChain parent = previous == null ? BackupChain.EMPTY : BackupChain.endingWith(previous);
-            try (BackupWriter writer = new BackupWriter(pending.path(), "main", timeMs, parent, passphrase, passphrase.sealAfter(BackupDirectory.newestReadable(folder)), Runnable::run)) {
+            try (BackupWriter writer = new BackupWriter(
+                    pending.path(),
+                    "main",
+                    timeMs,
+                    parent,
+                    passphrase,
+                    passphrase.sealAfter(BackupDirectory.newestReadable(folder)),
+                    Runnable::run)) {
                 for (Map.Entry<String, byte[]> each : keys.entrySet()) {
                     while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
                         // More deletions follow.
@@ -99,7 +106,9 @@ class BackupFilesTest {
         assertArrayEquals(secret, found.get("secret"));
 
         passphrase = Passphrase.of("cafe");
-        assertTrue(assertThrows(KeySpaceException.class, () -> read(newest)).getMessage().contains("another passphrase"));
+        assertTrue(assertThrows(KeySpaceException.class, () -> read(newest))
+                .getMessage()
+                .contains("another passphrase"));
         assertThrows(KeySpaceException.class, this::backup);
     }
 
@@ -116,7 +125,11 @@ class BackupFilesTest {
 
         ByteBuffer block = ByteBuffer.allocate(blockBytes).put(bytes, start, blockBytes - Integer.BYTES);
         block.put(100, (byte) ~block.get(100));
-        Files.write(path, ByteBuffer.wrap(bytes.clone()).put(start, BackupFile.withChecksum(block, id, 0)).array());
+        Files.write(
+                path,
+                ByteBuffer.wrap(bytes.clone())
+                        .put(start, BackupFile.withChecksum(block, id, 0))
+                        .array());
         assertThrows(DamagedBackupException.class, () -> read(path));
 
         Files.write(path, Arrays.copyOf(bytes, start + blockBytes));

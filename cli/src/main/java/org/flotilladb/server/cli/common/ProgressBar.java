@@ -1,14 +1,15 @@
-package org.flotilladb.server.cli.backup;
+package org.flotilladb.server.cli.common;
 
 import java.io.PrintStream;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
-import org.flotilladb.server.cli.common.TerminalDetection;
 
-/** Shows the progress as one changing line in a terminal, and as a line every few seconds in a log. Used by one thread. */
-final class BackupProgressBar implements BackupListener, AutoCloseable {
+/** Shows the progress of a load, a backup or a restore as one changing line in a terminal, and as a line every few seconds in a log. Used by one thread. */
+public final class ProgressBar implements BackupListener, AutoCloseable {
     private static final long TERMINAL_INTERVAL_NS = 100_000_000L;
     private static final long LOG_INTERVAL_NS = 10_000_000_000L;
     private static final long ESTIMATE_AFTER_NS = 1_000_000_000L;
@@ -24,19 +25,33 @@ final class BackupProgressBar implements BackupListener, AutoCloseable {
     /** The length of the line in the terminal. */
     private int shownLength;
 
-    BackupProgressBar(PrintStream out, boolean isTerminal, LongSupplier nanoTime) {
+    ProgressBar(PrintStream out, boolean isTerminal, LongSupplier nanoTime) {
         this.out = out;
         this.isTerminal = isTerminal;
         this.nanoTime = nanoTime;
         this.printedNs = nanoTime.getAsLong();
     }
 
-    static BackupProgressBar onStandardError() {
-        return new BackupProgressBar(System.err, TerminalDetection.isInteractive(), System::nanoTime);
+    public static ProgressBar onStandardError() {
+        return new ProgressBar(System.err, TerminalDetection.isInteractive(), System::nanoTime);
     }
 
     @Override
     public void progress(String newPhase, long doneKeys, long totalKeys, long doneBytes) {
+        update(
+                newPhase,
+                doneKeys,
+                totalKeys,
+                hasShare -> (hasShare ? "" : Progress.counted(doneKeys, "key", "keys") + "  ")
+                        + BackupInfo.size(doneBytes));
+    }
+
+    public void rows(String newPhase, long doneRows, long totalRows) {
+        update(newPhase, doneRows, totalRows, hasShare -> Progress.counted(doneRows, "row", "rows"));
+    }
+
+    /** @param amount describes what is done. Its argument says whether the line also has a percentage */
+    private void update(String newPhase, long done, long total, Function<Boolean, String> amount) {
         long nowNs = nanoTime.getAsLong();
         if (!newPhase.equals(phase)) {
             phase = newPhase;
@@ -46,7 +61,7 @@ final class BackupProgressBar implements BackupListener, AutoCloseable {
             return;
         }
         printedNs = nowNs;
-        String line = line(doneKeys, totalKeys, doneBytes, nowNs - phaseStartNs);
+        String line = line(done, total, amount, nowNs - phaseStartNs);
         if (isTerminal) {
             show(line);
         } else {
@@ -54,16 +69,16 @@ final class BackupProgressBar implements BackupListener, AutoCloseable {
         }
     }
 
-    private String line(long doneKeys, long totalKeys, long doneBytes, long elapsedNs) {
-        String size = BackupInfo.size(doneBytes);
-        if (totalKeys == 0 || doneKeys > totalKeys) {
-            return String.format(Locale.ROOT, "%s  %,d keys  %s", phase, doneKeys, size);
+    private String line(long done, long total, Function<Boolean, String> amount, long elapsedNs) {
+        if (total == 0 || done > total) {
+            return phase + "  " + amount.apply(false);
         }
-        double share = (double) doneKeys / totalKeys;
+        double share = (double) done / total;
         int filled = (int) (share * BAR_WIDTH);
         String bar = isTerminal ? " [" + "#".repeat(filled) + "-".repeat(BAR_WIDTH - filled) + "]" : "";
-        String line = String.format(Locale.ROOT, "%s%s %3d %%  %s", phase, bar, (int) (share * 100), size);
-        if (doneKeys == 0 || elapsedNs < ESTIMATE_AFTER_NS) {
+        String line =
+                String.format(Locale.ROOT, "%s%s %3d %%  %s", phase, bar, (int) (share * 100), amount.apply(true));
+        if (done == 0 || elapsedNs < ESTIMATE_AFTER_NS) {
             return line;
         }
         long leftSeconds = (long) Math.ceil(elapsedNs / 1e9 * (1 - share) / share);

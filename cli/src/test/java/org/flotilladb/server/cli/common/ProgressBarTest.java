@@ -1,4 +1,4 @@
-package org.flotilladb.server.cli.backup;
+package org.flotilladb.server.cli.common;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -8,13 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class BackupProgressBarTest {
+class ProgressBarTest {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private long nowNs;
 
     private String show(boolean isTerminal, long totalKeys) {
-        try (BackupProgressBar bar =
-                new BackupProgressBar(new PrintStream(out, true, StandardCharsets.UTF_8), isTerminal, () -> nowNs)) {
+        try (ProgressBar bar =
+                new ProgressBar(new PrintStream(out, true, StandardCharsets.UTF_8), isTerminal, () -> nowNs)) {
             bar.progress("Restoring", 0, totalKeys, 0);
             nowNs += 20_000_000_000L;
             bar.progress("Restoring", 2000, totalKeys, 1_500_000);
