@@ -1,6 +1,7 @@
 package org.flotilladb.engine;
 
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 
@@ -9,6 +10,22 @@ import java.util.function.Function;
  * exactly once. The rows pass all checks, defaults and triggers of an INSERT. It has the thread safety of its session.
  */
 public interface JobInserts {
+    /**
+     * An INSERT or a MERGE.
+     *
+     * @param head the statement up to the word VALUES, without this word
+     * @param row the values of one row in parentheses. Each parameter is the value of a column
+     */
+    record Insert(String head, String row) {
+        /** Each column has a parameter. */
+        public static Insert of(String head, int columns) {
+            return new Insert(head, "(?" + ",?".repeat(columns - 1) + ")");
+        }
+
+        public String sql(int rows) {
+            return head + " VALUES " + String.join(",", Collections.nCopies(rows, row));
+        }
+    }
 
     /**
      * A row that the table does not accept.
@@ -20,11 +37,10 @@ public interface JobInserts {
     /**
      * Runs one transaction. The session must be in autocommit mode.
      *
-     * @param insertSql an INSERT up to the word VALUES, without this word
      * @param rows parameters for {@link java.sql.PreparedStatement#setObject}, the same number in each row. A {@code List} is a value of the type ROW
      * @param checkpoint receives the rows that the transaction omits, and returns the checkpoint. It may be called more
      *     than once, and the last call counts. If it throws, nothing is committed
      */
-    void commit(String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+    void commit(Insert insert, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
             throws SQLException;
 }

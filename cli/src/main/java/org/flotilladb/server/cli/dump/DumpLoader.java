@@ -9,6 +9,9 @@ import java.sql.SQLException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.BiPredicate;
+import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
@@ -18,6 +21,7 @@ import org.flotilladb.server.cli.dump.syntax.DumpReader.DumpStatement;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
 import org.flotilladb.server.cli.dump.syntax.TokenCursor;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
+import org.flotilladb.server.cli.transfer.load.ImportJob;
 
 /**
  * Loads one dump. The load is not one transaction: after an error, the tables keep the rows of the earlier batches. Used
@@ -68,7 +72,7 @@ public final class DumpLoader {
             survey();
             state = "The load is incomplete. Drop its tables, or use a new database, before you load the dump again.";
             writer.beforeRows();
-            if (loadRows()) {
+            if (loadRowsAsJob()) {
                 bar.close();
                 writer.afterRows();
                 schema.report.print(source.name(), schema.storedTables(), err);
@@ -174,15 +178,38 @@ public final class DumpLoader {
         }
     }
 
+    private boolean loadRowsAsJob() throws IOException, SQLException {
+        Connection connection = schema.target.connection();
+        if (!connection.isWrapperFor(JobInserts.class)) {
+            return loadRows(null);
+        }
+        try (ImportJob job = ImportJob.withoutCheckpoints(connection, source)) {
+            boolean isComplete = false;
+            try {
+                isComplete = loadRows(job);
+            } finally {
+                if (!isComplete) {
+                    job.fail("The load of the dump has ended with an error.");
+                }
+            }
+            if (isComplete) {
+                job.finish();
+            }
+            return isComplete;
+        } catch (KeySpaceException e) {
+            throw new CliException(e.getMessage(), e);
+        }
+    }
+
     /** The second reading. Returns false if a query has failed. */
-    private boolean loadRows() throws IOException, SQLException {
+    private boolean loadRows(ImportJob job) throws IOException, SQLException {
         // The rows of a table may come before their parents. The setting holds only in this process.
         List<DumpTable> existing = schema.storedTables().stream()
                 .filter(table -> table.existsInTarget() && table.hasRows)
                 .toList();
         existing.forEach(table -> integrity(table, "FALSE"));
         try (InputStream in = source.open();
-                RowInserter inserter = new RowInserter(schema, writer)) {
+                RowInserter inserter = new RowInserter(schema, writer, job)) {
             DumpReader reader = begin(in);
             for (DumpStatement statement = next(reader); statement != null; statement = next(reader)) {
                 if (statement.hasRows()) {
@@ -204,7 +231,7 @@ public final class DumpLoader {
         schema.target.require("ALTER TABLE " + table.name.sql() + " SET REFERENTIAL_INTEGRITY " + setting, table.line);
     }
 
-    private void useTimeZone(String zone, RowInserter inserter, long line) {
+    private void useTimeZone(String zone, RowInserter inserter, long line) throws IOException {
         if (!zone.equals(timeZone)) {
             inserter.flush();
             timeZone = zone;
@@ -235,7 +262,7 @@ public final class DumpLoader {
     }
 
     /** Runs a statement that a person has added to the dump. Returns false if it is a query and has failed. */
-    private boolean run(DumpStatement statement, RowInserter inserter) {
+    private boolean run(DumpStatement statement, RowInserter inserter) throws IOException {
         long line = statement.line();
         inserter.flush();
         TokenCursor in = statement.cursor();

@@ -1,35 +1,45 @@
 package org.flotilladb.server.cli.dump;
 
-import java.sql.BatchUpdateException;
-import java.sql.PreparedStatement;
+import java.io.IOException;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.flotilladb.engine.JobInserts.Insert;
+import org.flotilladb.engine.JobInserts.RefusedRow;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.transfer.load.BackgroundTask;
+import org.flotilladb.server.cli.transfer.load.ImportJob;
+import org.flotilladb.server.cli.transfer.table.TableName;
 
-/** Inserts the rows of a dump in batches. Each batch is one transaction. Used by one thread. */
+/** Collects the rows of a dump in batches. A second thread commits one batch while the next one is read. Used by one thread. */
 final class RowInserter implements AutoCloseable {
-    private static final int MAX_BATCH_ROWS = 1000;
-    private static final long MAX_BATCH_BYTES = 2L << 20;
     private static final String DUPLICATE_KEY = "23505";
 
     private final DumpSchema schema;
     private final SchemaWriter writer;
-    private final long[] lines = new long[MAX_BATCH_ROWS];
+    /** Null if the target is a database of plain H2. */
+    private final ImportJob job;
+
+    private final Map<DumpTable, Integer> maxRows = new HashMap<>();
     /** The tables whose identity columns have been moved past their rows since the last explicit value. */
     private final Set<DumpTable> advanced = new HashSet<>();
 
-    private RowShape shape;
-    private PreparedStatement statement;
-    private int rowCount;
+    private Batch batch;
     private long sizeBytes;
+    private Batch sent;
+    private BackgroundTask<List<RefusedRow>> commit;
+
+    private record Batch(RowShape shape, List<Object[]> rows, List<Long> lines) {}
 
     /**
      * How one statement of the dump inserts its rows.
@@ -45,12 +55,14 @@ final class RowInserter implements AutoCloseable {
      */
     private record RowShape(DumpTable table, Rules rules, List<DumpColumn> columns, List<String> values) {}
 
-    RowInserter(DumpSchema schema, SchemaWriter writer) {
+    RowInserter(DumpSchema schema, SchemaWriter writer, ImportJob job) {
+        this.job = job;
         this.schema = schema;
         this.writer = writer;
     }
 
-    void add(DumpTable table, Rules rules, List<DumpColumn> columns, List<DumpValue> row, long line) {
+    void add(DumpTable table, Rules rules, List<DumpColumn> columns, List<DumpValue> row, long line)
+            throws IOException {
         RowShape next = new RowShape(table, rules, new ArrayList<>(row.size()), new ArrayList<>(row.size()));
         List<Object> parameters = new ArrayList<>(row.size());
         boolean hasIdentity = false;
@@ -77,25 +89,32 @@ final class RowInserter implements AutoCloseable {
         } else {
             advance(table);
         }
-        try {
-            if (!next.equals(shape)) {
-                flush();
-                close();
-                statement = schema.target.connection().prepareStatement(sql(next));
-                shape = next;
-            }
-            for (int i = 0; i < parameters.size(); i++) {
-                statement.setObject(i + 1, parameters.get(i));
-            }
-            statement.addBatch();
-        } catch (SQLException e) {
-            throw TargetDatabase.failure(e, line);
+        if (batch != null && !next.equals(batch.shape)) {
+            send();
         }
-        lines[rowCount++] = line;
+        if (batch == null) {
+            batch = new Batch(next, new ArrayList<>(), new ArrayList<>());
+        }
+        batch.rows.add(parameters.toArray());
+        batch.lines.add(line);
         sizeBytes += rowBytes;
-        if (rowCount == MAX_BATCH_ROWS || sizeBytes >= MAX_BATCH_BYTES) {
-            flush();
+        if (batch.rows.size() >= maxRows(table) || sizeBytes >= ImportJob.MAX_BATCH_BYTES) {
+            send();
         }
+    }
+
+    private int maxRows(DumpTable table) throws IOException {
+        if (!maxRows.containsKey(table)) {
+            awaitCommit();
+            try {
+                maxRows.put(
+                        table,
+                        job == null ? 1 : job.maxBatchRows(new TableName(table.name.schema(), table.name.name())));
+            } catch (SQLException e) {
+                throw TargetDatabase.failure(e, table.line);
+            }
+        }
+        return maxRows.get(table);
     }
 
     private boolean asksForNumber(DumpValue value, Rules rules) {
@@ -105,17 +124,17 @@ final class RowInserter implements AutoCloseable {
     }
 
     /** Prepares a table for rows that take their number from its identity column. */
-    void advance(DumpTable table) {
+    void advance(DumpTable table) throws IOException {
         if (advanced.add(table)) {
             flush();
             writer.advanceIdentities(table);
         }
     }
 
-    private static String sql(RowShape shape) {
+    private static Insert insert(RowShape shape) {
         DumpTable table = shape.table();
         if (shape.columns().isEmpty()) {
-            return "INSERT INTO " + table.name.sql() + " DEFAULT VALUES";
+            return new Insert("INSERT INTO " + table.name.sql() + " ()", "()");
         }
         List<String> names = new ArrayList<>();
         shape.columns().forEach(column -> names.add(column.name));
@@ -134,51 +153,74 @@ final class RowInserter implements AutoCloseable {
             }
         }
         boolean overrides = shape.columns().stream().anyMatch(column -> "ALWAYS".equals(column.identity));
-        return (merges ? "MERGE INTO " : "INSERT INTO ") + table.name.sql()
-                + names.stream().map(SqlNames::quoted).collect(Collectors.joining(", ", " (", ")"))
-                + (overrides && !merges ? " OVERRIDING SYSTEM VALUE" : "")
-                + " VALUES (" + String.join(", ", values) + ")";
+        return new Insert(
+                (merges ? "MERGE INTO " : "INSERT INTO ")
+                        + table.name.sql()
+                        + names.stream().map(SqlNames::quoted).collect(Collectors.joining(", ", " (", ")"))
+                        + (overrides && !merges ? " OVERRIDING SYSTEM VALUE" : ""),
+                "(" + String.join(", ", values) + ")");
     }
 
-    void flush() {
-        if (rowCount == 0) {
+    /** Commits all rows. The caller may use the connection afterwards. */
+    void flush() throws IOException {
+        send();
+        awaitCommit();
+    }
+
+    private void send() throws IOException {
+        if (batch != null) {
+            awaitCommit();
+            Batch full = batch;
+            sent = full;
+            commit = new BackgroundTask<>(() -> commit(full));
+            batch = null;
+            sizeBytes = 0;
+        }
+    }
+
+    private void awaitCommit() throws IOException {
+        if (commit == null) {
             return;
         }
-        int count = rowCount;
-        rowCount = 0;
-        sizeBytes = 0;
-        try {
-            statement.executeBatch();
-            shape.table().loadedRowCount += count;
-        } catch (BatchUpdateException e) {
-            skipDuplicates(e, count);
-        } catch (SQLException e) {
-            throw TargetDatabase.failure(e, lines[0]);
-        }
+        BackgroundTask<List<RefusedRow>> running = commit;
+        commit = null;
+        List<RefusedRow> skipped = running.result();
+        DumpTable table = sent.shape.table();
+        table.loadedRowCount += sent.rows.size() - skipped.size();
+        skipped.forEach(row -> schema.report.leftOut(
+                sent.lines.get(row.index()), "a row of " + table.name + " whose key exists, as the dump requests"));
     }
 
-    /** Throws the first error of a batch, unless the dump asks to ignore it. The batch has continued after errors. */
-    private void skipDuplicates(BatchUpdateException failure, int count) {
-        DumpTable table = shape.table();
-        int[] counts = Arrays.copyOf(failure.getUpdateCounts(), count);
-        Arrays.fill(counts, failure.getUpdateCounts().length, count, Statement.EXECUTE_FAILED);
-        SQLException error = failure.getNextException();
-        for (int i = 0; i < count; i++) {
-            if (counts[i] != Statement.EXECUTE_FAILED) {
-                table.loadedRowCount++;
-            } else if (shape.rules().skipsDuplicates() && error != null && DUPLICATE_KEY.equals(error.getSQLState())) {
-                schema.report.leftOut(lines[i], "a row of " + table.name + " whose key exists, as the dump requests");
-                error = error.getNextException();
-            } else {
-                throw TargetDatabase.failure(error == null ? failure : error, lines[i]);
+    /** Runs on the second thread. Returns the duplicates that the dump asks to skip, and throws any other error. */
+    private List<RefusedRow> commit(Batch full) {
+        List<RefusedRow> skipped = new ArrayList<>();
+        Consumer<List<RefusedRow>> check = refused -> {
+            for (RefusedRow row : refused) {
+                if (!full.shape.rules().skipsDuplicates()
+                        || !DUPLICATE_KEY.equals(row.cause().getSQLState())) {
+                    throw TargetDatabase.failure(row.cause(), full.lines.get(row.index()));
+                }
             }
+            skipped.clear();
+            skipped.addAll(refused);
+        };
+        try {
+            if (job == null) {
+                check.accept(schema.target.insert(insert(full.shape).sql(1), full.rows.get(0)));
+            } else {
+                job.insert(insert(full.shape), full.rows, check);
+            }
+        } catch (SQLException e) {
+            throw TargetDatabase.failure(e, full.lines.get(0));
+        } catch (KeySpaceException e) {
+            throw new DumpException(full.lines.get(0), e.getMessage());
         }
+        return skipped;
     }
 
+    /** Waits for the second thread, so that the caller may use the connection after an error. */
     @Override
-    public void close() throws SQLException {
-        if (statement != null) {
-            statement.close();
-        }
+    public void close() throws IOException {
+        awaitCommit();
     }
 }

@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.sql.SQLIntegrityConstraintViolationException;
 import java.sql.SQLTimeoutException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
@@ -68,6 +70,19 @@ final class TargetDatabase {
             return null;
         } catch (SQLException e) {
             return rejection(e, line);
+        }
+    }
+
+    /** Inserts one row without a job. */
+    List<RefusedRow> insert(String sql, Object[] row) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < row.length; i++) {
+                statement.setObject(i + 1, row[i]);
+            }
+            statement.execute();
+            return List.of();
+        } catch (SQLIntegrityConstraintViolationException e) {
+            return List.of(new RefusedRow(0, e));
         }
     }
 

@@ -6,7 +6,7 @@
  *       all its values. So a dump that is cut off leaves the database as it was.
  *   <li>The loader creates the tables with their keys and indexes. A primary key becomes the row number only in an
  *       empty table, and pg_dump writes it after the rows.
- *   <li>The second reading inserts the rows in batches.
+ *   <li>The second reading inserts the rows in batches, by the job of an import.
  *   <li>The loader adds checks, foreign keys and views. So tables and rows may come in any order.
  * </ol>
  *

@@ -303,6 +303,17 @@ class DumpLoaderTest {
     }
 
     @Test
+    void loadIsAJobInFlotillaAndAlsoFillsPlainH2() throws Exception {
+        String dump =
+                "CREATE TABLE t (id int PRIMARY KEY DEFAULT 3, n int); INSERT IGNORE INTO t VALUES (1, 1 + 1), (1, 1 + 1), ();";
+        load("mysql", dump);
+        assertEquals("1|2\n3|null", run("SELECT * FROM t"));
+        assertEquals("DONE", run("SELECT state FROM FLOTILLA.JOBS ORDER BY job_id DESC LIMIT 1"));
+        CapturedMain plain = CapturedMain.run("shell", "jdbc:h2:mem:", "-c", dump, "--dialect", "mysql");
+        assertTrue(plain.err().startsWith("Loaded 2 rows"), plain.err());
+    }
+
+    @Test
     void copyFollowsItsOptions() throws Exception {
         load("postgresql", """
                 CREATE TABLE t (a text, b text[]);

@@ -131,11 +131,13 @@ class ImportCommandTest extends TransferFixture {
         JobInserts inserts = database.unwrap(JobInserts.class);
         List<Object[]> batch = List.<Object[]>of(new Object[] {1});
         try (OwnedJob job = database.unwrap(DatabaseJobs.class).start(JobKind.IMPORT, "test")) {
-            inserts.commit("INSERT INTO t", batch, job, refused -> new byte[] {7});
+            inserts.commit(JobInserts.Insert.of("INSERT INTO t", 1), batch, job, refused -> new byte[] {7});
             assertArrayEquals(new byte[] {7}, job.checkpoint());
             execute("CALL FLOTILLA_CANCEL_JOB(" + job.id() + ")");
             SQLException e = assertThrows(
-                    SQLException.class, () -> inserts.commit("INSERT INTO t", batch, job, refused -> new byte[] {8}));
+                    SQLException.class,
+                    () -> inserts.commit(
+                            JobInserts.Insert.of("INSERT INTO t", 1), batch, job, refused -> new byte[] {8}));
             assertEquals("57014", e.getSQLState());
         }
         assertEquals(List.of("1"), rows("SELECT COUNT(*) FROM t"));

@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -48,17 +47,16 @@ final class JobInsertExecutor implements JobInserts {
     }
 
     @Override
-    public void commit(
-            String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+    public void commit(Insert insert, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
             throws SQLException {
         if (!session.getAutoCommit()) {
             throw new SQLException("A job inserts rows in transactions of its own: use autocommit mode.", "25001");
         }
-        if (!rows.isEmpty() && commitAll(insertSql, rows, job, checkpoint.apply(List.of()))) {
+        if (!rows.isEmpty() && commitAll(insert, rows, job, checkpoint.apply(List.of()))) {
             return;
         }
         ConflictBackoff.repeat(MAX_ATTEMPTS, JobInsertExecutor::isConflict, () -> {
-            commitAccepted(insertSql, rows, job, checkpoint);
+            commitAccepted(insert, rows, job, checkpoint);
             return null;
         });
     }
@@ -68,21 +66,20 @@ final class JobInsertExecutor implements JobInserts {
                 && ("40001".equals(e.getSQLState()) || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1);
     }
 
-    private boolean commitAll(String insertSql, List<Object[]> rows, OwnedJob job, byte[] checkpoint)
-            throws SQLException {
-        return session.executeTogether(statement(insertSql, rows.get(0).length, 1), rows.size(), h2 -> {
-                    insert(h2, insertSql, rows);
+    private boolean commitAll(Insert insert, List<Object[]> rows, OwnedJob job, byte[] checkpoint) throws SQLException {
+        return session.executeTogether(insert.sql(1), rows.size(), h2 -> {
+                    insert(h2, insert, rows);
                     return save(job, checkpoint);
                 })
                 .isPresent();
     }
 
     private void commitAccepted(
-            String insertSql, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
+            Insert insert, List<Object[]> rows, OwnedJob job, Function<List<RefusedRow>, byte[]> checkpoint)
             throws SQLException {
         session.setAutoCommit(false);
         try {
-            byte[] next = checkpoint.apply(insertAccepted(insertSql, rows));
+            byte[] next = checkpoint.apply(insertAccepted(insert, rows));
             session.execute(null, h2 -> save(job, next));
             session.commit();
         } finally {
@@ -91,19 +88,19 @@ final class JobInsertExecutor implements JobInserts {
         }
     }
 
-    private List<RefusedRow> insertAccepted(String insertSql, List<Object[]> rows) throws SQLException {
+    private List<RefusedRow> insertAccepted(Insert insert, List<Object[]> rows) throws SQLException {
         List<RefusedRow> refused = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += ROWS_PER_PART) {
             List<Object[]> part = rows.subList(from, Math.min(rows.size(), from + ROWS_PER_PART));
-            String sql = statement(insertSql, part.get(0).length, 1);
-            if (session.executeTogether(sql, part.size(), h2 -> insert(h2, insertSql, part))
+            String sql = insert.sql(1);
+            if (session.executeTogether(sql, part.size(), h2 -> insert(h2, insert, part))
                     .isPresent()) {
                 continue;
             }
             for (int i = 0; i < part.size(); i++) {
                 List<Object[]> row = part.subList(i, i + 1);
                 try {
-                    session.execute(sql, h2 -> insert(h2, insertSql, row));
+                    session.execute(sql, h2 -> insert(h2, insert, row));
                 } catch (SQLException e) {
                     if (!concernsRow(e)) {
                         throw e;
@@ -130,37 +127,37 @@ final class JobInsertExecutor implements JobInserts {
         return true;
     }
 
-    private static boolean insert(Connection h2, String insertSql, List<Object[]> rows) throws SQLException {
-        int rowsPerStatement = Math.max(1, PARAMETERS_PER_STATEMENT / rows.get(0).length);
+    private static boolean insert(Connection h2, Insert insert, List<Object[]> rows) throws SQLException {
+        int rowsPerStatement = Math.max(1, PARAMETERS_PER_STATEMENT / Math.max(1, rows.get(0).length));
         int inFullStatements = rows.size() - rows.size() % rowsPerStatement;
-        insert(h2, insertSql, rows.subList(0, inFullStatements), rowsPerStatement);
-        insert(h2, insertSql, rows.subList(inFullStatements, rows.size()), 1);
+        insert(h2, insert, rows.subList(0, inFullStatements), rowsPerStatement);
+        insert(h2, insert, rows.subList(inFullStatements, rows.size()), 1);
         return true;
     }
 
-    private static void insert(Connection h2, String insertSql, List<Object[]> rows, int rowsPerStatement)
+    private static void insert(Connection h2, Insert insert, List<Object[]> rows, int rowsPerStatement)
             throws SQLException {
         if (rows.isEmpty()) {
             return;
         }
         int columns = rows.get(0).length;
-        try (PreparedStatement insert = h2.prepareStatement(statement(insertSql, columns, rowsPerStatement))) {
+        try (PreparedStatement statement = h2.prepareStatement(insert.sql(rowsPerStatement))) {
             SessionLocal local = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
             List<Parameter> typed = null;
             int parameter = 0;
+            int count = 0;
             for (Object[] row : rows) {
                 for (Object value : row) {
                     if (value instanceof Object[] || value instanceof List) {
                         typed = typed != null
                                 ? typed
-                                : local.prepare(statement(insertSql, columns, 1))
-                                        .getParameters();
+                                : local.prepare(insert.sql(1)).getParameters();
                         value = composite(value, typed.get(parameter % columns), local);
                     }
-                    insert.setObject(++parameter, value);
+                    statement.setObject(++parameter, value);
                 }
-                if (parameter == columns * rowsPerStatement) {
-                    insert.executeUpdate();
+                if (++count % rowsPerStatement == 0) {
+                    statement.executeUpdate();
                     parameter = 0;
                 }
             }
@@ -173,10 +170,5 @@ final class JobInsertExecutor implements JobInserts {
         } catch (DbException e) {
             throw e.getSQLException();
         }
-    }
-
-    private static String statement(String insertSql, int columns, int rows) {
-        String row = "(?" + ",?".repeat(columns - 1) + ")";
-        return insertSql + " VALUES " + String.join(",", Collections.nCopies(rows, row));
     }
 }

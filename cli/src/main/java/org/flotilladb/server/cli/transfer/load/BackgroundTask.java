@@ -7,18 +7,18 @@ import java.util.concurrent.FutureTask;
 import org.flotilladb.server.cli.common.CliException;
 
 /** Runs one piece of work on a thread of its own, which does not keep the process alive. */
-final class BackgroundTask<T> implements AutoCloseable {
+public final class BackgroundTask<T> implements AutoCloseable {
     private final FutureTask<T> task;
 
-    BackgroundTask(Callable<T> work) {
+    public BackgroundTask(Callable<T> work) {
         task = new FutureTask<>(work);
-        Thread thread = new Thread(task, "flotilla-import-reader");
+        Thread thread = new Thread(task, "flotilla-import");
         thread.setDaemon(true);
         thread.start();
     }
 
     /** Waits for the result, and throws what the work has thrown. */
-    T result() throws IOException {
+    public T result() throws IOException {
         try {
             return task.get();
         } catch (InterruptedException e) {

@@ -13,6 +13,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.CliException;
@@ -135,7 +136,7 @@ public final class FileImport implements AutoCloseable {
                         + ImportJob.rows(job.committed().readRows()) + ".");
             }
             try {
-                load(job, reader, table.insertSql(columns), errors);
+                load(job, reader, table.insert(columns), errors);
                 for (TableColumn column : columns) {
                     if (column.isIdentity()) {
                         advanceIdentity(column);
@@ -148,13 +149,13 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private void load(ImportJob job, BatchReader reader, String insertSql, ErrorFile errors)
+    private void load(ImportJob job, BatchReader reader, JobInserts.Insert insert, ErrorFile errors)
             throws IOException, SQLException {
         job.progress(table, survey.rows());
         for (BatchReader.Batch next = reader.next(); next.readRows() > 0; ) {
             BatchReader.Batch batch = next;
             try (BackgroundTask<BatchReader.Batch> ahead = new BackgroundTask<>(reader::next)) {
-                job.commit(insertSql, batch.values(), refused -> checkpoint(job.committed(), batch, refused, errors));
+                job.commit(insert, batch.values(), refused -> checkpoint(job.committed(), batch, refused, errors));
                 job.progress(table, survey.rows());
                 next = ahead.result();
             }

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.factory.CopiedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -200,7 +201,7 @@ public final class H2Import implements AutoCloseable {
                 }
                 while (doneRows < totalRows) {
                     List<Object[]> batch = nextBatch(rows, columns.size(), Math.min(maxRows, totalRows - doneRows));
-                    commit(job, table, table.insertSql(columns), batch, index, doneRows);
+                    commit(job, table, table.insert(columns), batch, index, doneRows);
                     doneRows += batch.size();
                     job.progress(table, totalRows);
                 }
@@ -232,9 +233,10 @@ public final class H2Import implements AutoCloseable {
         return new CliException("H2 counts other rows than it returns; repair the file with org.h2.tools.Recover");
     }
 
-    private void commit(ImportJob job, TableName table, String sql, List<Object[]> batch, int index, long doneRows)
+    private void commit(
+            ImportJob job, TableName table, JobInserts.Insert insert, List<Object[]> batch, int index, long doneRows)
             throws SQLException {
-        job.commit(sql, batch, refused -> {
+        job.commit(insert, batch, refused -> {
             if (!refused.isEmpty()) {
                 RefusedRow first = refused.get(0);
                 throw new CliException("table " + table + ", row " + (doneRows + first.index() + 1) + ": "

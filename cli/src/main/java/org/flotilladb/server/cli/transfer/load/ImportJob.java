@@ -7,6 +7,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
@@ -22,9 +23,9 @@ import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.table.TableName;
 
 /** The job of an import: it commits batches with their checkpoints, and reports progress. Used by one thread. */
-final class ImportJob implements AutoCloseable {
+public final class ImportJob implements AutoCloseable {
     /** A transaction within both limits fits one request, so it commits in one phase if one Region has its keys. */
-    static final int MAX_BATCH_BYTES = 2 << 20;
+    public static final int MAX_BATCH_BYTES = 2 << 20;
 
     private static final int MAX_BATCH_KEYS = 4000;
 
@@ -67,6 +68,15 @@ final class ImportJob implements AutoCloseable {
         }
     }
 
+    /** Starts the job of a load that cannot continue after an interruption, and ends such an earlier one. */
+    public static ImportJob withoutCheckpoints(Connection connection, SourceFile file)
+            throws IOException, SQLException {
+        ImportJob job = new ImportJob(connection, file, " as a dump", checkpoint -> false);
+        job.discard();
+        job.start();
+        return job;
+    }
+
     /** Ends the job that was taken over, so that the import begins at the first row. */
     void discard() {
         fail("A later import has begun at the first row.");
@@ -95,7 +105,7 @@ final class ImportJob implements AutoCloseable {
     }
 
     /** Each index and each foreign key adds at most one key to a row. */
-    int maxBatchRows(TableName table) throws SQLException {
+    public int maxBatchRows(TableName table) throws SQLException {
         String ofTable = " WHERE TABLE_SCHEMA = ?1 AND TABLE_NAME = ?2";
         try (PreparedStatement query =
                 connection.prepareStatement("SELECT (SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES"
@@ -111,16 +121,25 @@ final class ImportJob implements AutoCloseable {
     }
 
     /** See {@link JobInserts#commit}. */
-    void commit(String insertSql, List<Object[]> rows, Function<List<RefusedRow>, ImportCheckpoint> checkpoint)
+    void commit(JobInserts.Insert insert, List<Object[]> rows, Function<List<RefusedRow>, ImportCheckpoint> checkpoint)
             throws SQLException {
         ImportCheckpoint[] next = new ImportCheckpoint[1];
         try (OwnedJob.Step step = job.step()) {
-            inserts.commit(insertSql, rows, job, refused -> {
+            inserts.commit(insert, rows, job, refused -> {
                 next[0] = checkpoint.apply(refused);
                 return next[0].toBytes();
             });
         }
         committed = next[0];
+    }
+
+    /** Like {@link #commit}, for a job {@link #withoutCheckpoints}. */
+    public void insert(JobInserts.Insert insert, List<Object[]> rows, Consumer<List<RefusedRow>> check)
+            throws SQLException {
+        commit(insert, rows, refused -> {
+            check.accept(refused);
+            return ImportCheckpoint.START;
+        });
     }
 
     void progress(TableName table, long totalRows) {
@@ -135,11 +154,11 @@ final class ImportJob implements AutoCloseable {
         return Progress.counted(count, "row", "rows");
     }
 
-    void finish() {
+    public void finish() {
         job.finish();
     }
 
-    void fail(String message) {
+    public void fail(String message) {
         if (job != null) {
             job.fail(message);
         }

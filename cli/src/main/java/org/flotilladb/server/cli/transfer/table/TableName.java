@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.JobInserts;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.common.UsageException;
 
@@ -78,11 +79,13 @@ public record TableName(String schema, String name) {
         return SqlNames.quoted(schema) + "." + SqlNames.quoted(name);
     }
 
-    /** Returns an INSERT up to the word VALUES. Values for identity columns replace the generated ones. */
-    public String insertSql(List<TableColumn> columns) {
+    /** Values for identity columns replace the generated ones. */
+    public JobInserts.Insert insert(List<TableColumn> columns) {
         boolean hasIdentity = columns.stream().anyMatch(TableColumn::isIdentity);
-        return "INSERT INTO " + sql() + " (" + TableColumn.sqlList(columns) + ")"
-                + (hasIdentity ? " OVERRIDING SYSTEM VALUE" : "");
+        return JobInserts.Insert.of(
+                "INSERT INTO " + sql() + " (" + TableColumn.sqlList(columns) + ")"
+                        + (hasIdentity ? " OVERRIDING SYSTEM VALUE" : ""),
+                columns.size());
     }
 
     @Override
