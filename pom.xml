@@ -146,7 +146,22 @@
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
+          <executions>
+            <execution>
+              <!-- The tests of the import write files with older versions of H2, which cannot share a class path. -->
+              <id>old-h2</id><phase>none</phase><goals><goal>copy</goal></goals>
+              <configuration>
+                <skip>${maven.test.skip}</skip>
+                <outputDirectory>${project.build.directory}/old-h2</outputDirectory>
+                <artifactItems>
+                  <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>1.4.200</version></artifactItem>
+                  <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.1.214</version></artifactItem>
+                </artifactItems>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.2</version></plugin>

@@ -38,21 +38,8 @@
     </resources>
     <plugins>
       <plugin>
-        <!-- The tests of the import write files with older versions of H2, which cannot share a class path. -->
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>old-h2</id><phase>process-test-resources</phase><goals><goal>copy</goal></goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/old-h2</outputDirectory>
-              <artifactItems>
-                <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>1.4.200</version></artifactItem>
-                <artifactItem><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>2.1.214</version></artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
+        <executions><execution><id>old-h2</id><phase>process-test-resources</phase></execution></executions>
       </plugin>
     </plugins>
   </build>

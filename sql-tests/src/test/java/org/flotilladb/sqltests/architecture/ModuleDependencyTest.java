@@ -108,10 +108,7 @@ class ModuleDependencyTest {
     @Test
     void shellAndBenchmarkUsePlainJdbc() {
         noClasses()
-                .that(resideInAnyPackage(
-                        "org.flotilladb.server.cli.shell..",
-                        "org.flotilladb.server.cli.dump..",
-                        "org.flotilladb.server.cli.demo.."))
+                .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo.."))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(REGION, PROTO, ENGINE, "org.flotilladb.driver..")
                         // Only a text utility, without H2 and without a database.
