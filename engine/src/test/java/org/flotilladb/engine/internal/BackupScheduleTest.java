@@ -41,7 +41,7 @@ class BackupScheduleTest {
 
     private final SqlFixture source = new SqlFixture();
     private final SqlFixture target = new SqlFixture();
-    private final AtomicLong nowMs = new AtomicLong(1_800_000_000_000L);
+    private final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis() + HOUR_MS);
     private final AtomicLong nowNs = new AtomicLong();
     private final List<BackupScheduler> schedulers = new ArrayList<>();
     private SqlSession session;
@@ -131,6 +131,19 @@ class BackupScheduleTest {
         nowMs.addAndGet(HOUR_MS);
         process.poll();
         assertEquals(List.of(3, 4), numbers());
+    }
+
+    @Test
+    void scheduleDeletesNoBackupsFromBeforeItsStart() throws Exception {
+        BackupScheduler process = process();
+        nowMs.addAndGet(-3 * HOUR_MS);
+        process.poll();
+        nowMs.addAndGet(3 * HOUR_MS);
+        for (int hour = 0; hour < 4; hour++) {
+            process.poll();
+            nowMs.addAndGet(HOUR_MS);
+        }
+        assertEquals(List.of(1, 3, 4, 5), numbers());
     }
 
     @Test

@@ -45,8 +45,9 @@ public final class ScheduleFunctions {
         BackupSchedule schedule = new BackupSchedule(
                 BackupPaths.absolute(directory).toString(),
                 Long.parseLong(parts.group(1)) * UNIT_SECONDS.get(parts.group(2)),
-                keep);
-        store(database, schedule.toBytes());
+                keep,
+                System.currentTimeMillis());
+        store(database, schedule);
         return "The database " + database.name() + " is backed up " + schedule.describe() + ".";
     }
 
@@ -65,11 +66,15 @@ public final class ScheduleFunctions {
         });
     }
 
-    private static void store(FlotillaDatabase database, byte[] schedule) throws SQLException {
+    private static void store(FlotillaDatabase database, BackupSchedule wanted) throws SQLException {
         byte[] key = CatalogKeys.backupSchedule(database.id());
         BackupErrors.converted(null, () -> {
             database.transactions().run(transaction -> {
-                if (!Arrays.equals(transaction.get(key), schedule)) {
+                byte[] before = transaction.get(key);
+                byte[] schedule = wanted == null
+                        ? null
+                        : wanted.after(BackupSchedule.of(before)).toBytes();
+                if (!Arrays.equals(before, schedule)) {
                     // A new schedule begins with a backup, which shows whether it works.
                     transaction.delete(CatalogKeys.backupScheduleState(database.id()));
                     if (schedule == null) {

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.backup;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.backup.BackupInfo;
@@ -80,7 +81,10 @@ final class ScheduledDatabase {
             new FeatureGuard(source.transactions().keySpace()).checkAllowed("A schedule for backups");
             info = new BackupJob(source, 0, (phase, doneKeys, totalKeys, doneBytes) -> {})
                     .runScheduled(job, directory, nowMs.getAsLong(), DatabaseBackups.DEFAULT_THREADS);
-            BackupErrors.converted(directory, () -> BackupDirectory.keepNewest(directory, schedule.keep()));
+            BackupErrors.converted(
+                    directory,
+                    () -> BackupDirectory.keepNewest(
+                            directory, schedule.keep(), Instant.ofEpochMilli(schedule.sinceMs())));
             LOG.info("Wrote {}: {}", info.file(), info.summary());
         } catch (SQLException | RuntimeException e) {
             if (closed) {

@@ -50,9 +50,11 @@ public final class BackupDirectory {
         return null;
     }
 
-    /** Deletes the backups that the newest {@code count} do not need, and returns their number. */
-    public static int keepNewest(Path directory, int count) throws IOException {
-        List<Path> all = members(directory);
+    /** Among the backups since a time, deletes those that the newest {@code count} do not need, and returns their number. */
+    public static int keepNewest(Path directory, int count, Instant since) throws IOException {
+        List<Path> all = members(directory).stream()
+                .filter(member -> part(member, 1).compareTo(TIME.format(since)) >= 0)
+                .toList();
         int firstKept = Math.max(0, all.size() - count);
         while (firstKept > 0 && part(all.get(firstKept), 2).startsWith("incremental")) {
             firstKept--;
