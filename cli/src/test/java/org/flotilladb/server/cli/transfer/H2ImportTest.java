@@ -132,31 +132,36 @@ class H2ImportTest extends TransferFixture {
                 new URLClassLoader(new URL[] {jar(version).toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
             Driver driver =
                     (Driver) loader.loadClass("org.h2.Driver").getConstructor().newInstance();
-            try (Connection h2 = driver.connect(
-                            "jdbc:h2:" + directory.resolve("old") + ";USER=sa;DB_CLOSE_ON_EXIT=FALSE" + settings,
-                            new Properties());
+            String oldUrl = "jdbc:h2:" + directory.resolve("old") + ";USER=sa;DB_CLOSE_ON_EXIT=FALSE" + settings;
+            try (Connection h2 = driver.connect(oldUrl, new Properties());
                     Statement statement = h2.createStatement()) {
                 statement.execute(sql);
+            }
+            // Rows from the file are written in another way than those in memory.
+            try (Connection h2 = driver.connect(oldUrl, new Properties())) {
                 return rows(h2, query);
             }
         }
     }
 
     private static final String OLD_DATABASE = """
+            CREATE DOMAIN mood AS ENUM('a', 'b');
             CREATE DOMAIN money AS DECIMAL;
             CREATE TABLE prices (id BIGINT AUTO_INCREMENT PRIMARY KEY, number DECIMAL, fixed NUMERIC(9, 2), cost money,
-                raw BINARY(4), note CLOB, seen TIMESTAMP);
+                raw BINARY(4), note CLOB, seen DATETIME(3), state ENUM('new', 'paid'), mood mood, twice INT AS (id * 2),
+                secret INT INVISIBLE DEFAULT 5);
             CREATE VIEW top_view AS SELECT 1 id;
             CREATE VIEW cheap AS SELECT id, CAST(number AS DECIMAL) number FROM prices;
             CREATE OR REPLACE VIEW top_view AS SELECT id FROM cheap;
             COMMENT ON VIEW top_view IS 'used';
-            INSERT INTO prices (number, fixed, cost, raw, note, seen)
-                VALUES (2.75, 1.5, 0.125, X'01', REPEAT('x', 70000), '2024-03-31 12:30:00');
+            INSERT INTO prices (number, fixed, cost, raw, note, seen, state, mood)
+                VALUES (2.75, 1.5, 0.125, X'01', REPEAT('x', 70000), '2024-03-31 12:30:00', 'paid', 'a');
             ALTER TABLE prices ADD COLUMN added INT DEFAULT 3;
             CREATE TABLE copies AS SELECT number FROM prices""";
 
-    private static final String OLD_QUERY = "SELECT p.id, p.number, fixed, cost, RAWTOHEX(raw), note, seen, added,"
-            + " c.number, t.id, k.number FROM prices p, cheap c, top_view t, copies k";
+    private static final String OLD_QUERY =
+            "SELECT p.id, p.number, fixed, cost, RAWTOHEX(raw), note, seen, state, mood, twice, secret, added,"
+                    + " c.number, t.id, k.number FROM prices p, cheap c, top_view t, copies k";
 
     @ParameterizedTest
     @CsvSource({"1.4.200, '', old.mv.db", "1.4.200, ;MV_STORE=FALSE, old.h2.db", "2.1.214, '', old.mv.db"})
@@ -177,7 +182,9 @@ class H2ImportTest extends TransferFixture {
         Path script = directory.resolve("old.sql");
         inOldH2("1.4.200", "", OLD_DATABASE, "SCRIPT NOPASSWORDS NOSETTINGS TO '" + script + "'");
         execute("RUNSCRIPT FROM '" + script + "' FROM_1X");
-        assertEquals(List.of("2.75|0.125|1"), rows("SELECT c.number, cost, t.id FROM prices, cheap c, top_view t"));
+        assertEquals(
+                List.of("2.75|0.125|1|paid"),
+                rows("SELECT c.number, cost, t.id, state FROM prices, cheap c, top_view t"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +20,26 @@ import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.engine.Mode;
 
 /**
- * Corrects what H2 2 gets wrong in the script of an older H2: it would round decimals, and leave a view unusable that comes before its
+ * Corrects what H2 2 gets wrong in the script of an older H2: it would round decimals, misread {@link LegacyTable rows}, and leave a view unusable that comes before its
  * table. Stateless.
  */
 public final class LegacyScript {
     private static final Set<String> DECIMAL_TYPES = Set.of("DECIMAL", "NUMERIC", "DEC", "NUMBER");
+
+    /** H2 2 knows them only in a compatibility mode, or not at all. */
+    private static final Map<String, String> OLD_TYPES = Map.of(
+            "DATETIME",
+            "TIMESTAMP",
+            "DATETIME2",
+            "TIMESTAMP",
+            "SMALLDATETIME",
+            "TIMESTAMP",
+            "YEAR",
+            "SMALLINT",
+            "OID",
+            "BLOB",
+            "UNIQUEIDENTIFIER",
+            "UUID");
 
     /** The precision and scale that H2 1 writes for a decimal without limits. */
     private static final Pattern UNLIMITED = Pattern.compile("\\(65535, ?32767\\)");
@@ -49,24 +65,33 @@ public final class LegacyScript {
     public static void correct(Supplier<String> script, boolean isVersion1, Sink out) throws IOException, SQLException {
         List<View> views = new ArrayList<>();
         List<String> afterViews = new ArrayList<>();
+        Set<String> enumTypes = new HashSet<>(Set.of("ENUM"));
+        Map<String, LegacyTable> tables = new HashMap<>();
         for (String sql = script.get(); sql != null; sql = script.get()) {
-            if (isInsert(sql)) {
-                out.accept(sql, true);
+            // The rows are most of a script, and need no tokens.
+            List<Token> head = SqlTokens.of(sql.substring(0, Math.min(sql.length(), START_CHARS)), Mode.getRegular());
+            if (SqlTokens.begins(head, "INSERT", "INTO")) {
+                LegacyTable table = head.size() > 5 ? tables.get(name(sql, head, 2)) : null;
+                out.accept(table == null ? sql : table.corrected(sql, head), true);
                 continue;
             }
             List<Token> tokens = SqlTokens.of(sql, Mode.getRegular());
-            String corrected = isVersion1 ? withExactDecimals(sql, tokens) : sql;
+            String corrected = isVersion1 ? withPresentTypes(sql, tokens) : sql;
+            boolean isTable = SqlTokens.begins(tokens, "CREATE", "CACHED", "TABLE")
+                    || SqlTokens.begins(tokens, "CREATE", "MEMORY", "TABLE");
+            if (isVersion1 && isTable && tokens.size() > 6) {
+                tables.put(name(sql, tokens, 3), new LegacyTable(sql, enumTypes));
+            } else if (SqlTokens.begins(tokens, "CREATE", "DOMAIN")
+                    && tokens.size() > 4
+                    && enumTypes.contains(tokens.get(4).text())) {
+                enumTypes.add(tokens.get(2).text());
+            }
             if (SqlTokens.begins(tokens, "CREATE", "FORCE", "VIEW")) {
                 views.add(view(corrected, tokens));
             } else if (!views.isEmpty() && mayUseView(tokens)) {
                 afterViews.add(corrected);
             } else if (!tokens.isEmpty()) {
-                out.accept(
-                        corrected,
-                        tokens.size() > 2
-                                && tokens.get(0).is("CREATE")
-                                && tokens.get(2).is("TABLE")
-                                && !tokens.get(1).is("LINKED"));
+                out.accept(corrected, isTable);
             }
         }
         for (View view : inOrderOfUse(views)) {
@@ -77,10 +102,11 @@ public final class LegacyScript {
         }
     }
 
-    /** The rows are most of a script, and need no tokens. */
-    private static boolean isInsert(String sql) {
-        String start = sql.substring(0, Math.min(sql.length(), START_CHARS));
-        return SqlTokens.begins(SqlTokens.of(start, Mode.getRegular()), "INSERT");
+    /** Returns the name of a table with its schema, as the script spells it. */
+    private static String name(String sql, List<Token> tokens, int first) {
+        int after = first + (tokens.get(first + 1).is(".") ? 3 : 1);
+        return sql.substring(tokens.get(first).start(), tokens.get(after).start())
+                .strip();
     }
 
     private static boolean mayUseView(List<Token> tokens) {
@@ -126,7 +152,7 @@ public final class LegacyScript {
     }
 
     /** DECFLOAT is the only type of H2 2 that holds decimals of any scale. */
-    private static String withExactDecimals(String sql, List<Token> tokens) {
+    private static String withPresentTypes(String sql, List<Token> tokens) {
         String code = SqlScanner.code(sql);
         StringBuilder corrected = new StringBuilder();
         int copied = 0;
@@ -134,13 +160,16 @@ public final class LegacyScript {
             Token token = tokens.get(i);
             int end = token.start() + token.text().length();
             if (token.kind() != SqlTokens.Kind.WORD
-                    || !DECIMAL_TYPES.contains(token.text())
+                    || !(DECIMAL_TYPES.contains(token.text()) || OLD_TYPES.containsKey(token.text()))
                     || !isType(code, tokens, i)) {
                 continue;
             }
             Matcher unlimited = UNLIMITED.matcher(code).region(end, code.length());
             boolean hasLimits = i + 1 < tokens.size() && tokens.get(i + 1).is("(");
-            if (!hasLimits || unlimited.lookingAt()) {
+            if (OLD_TYPES.containsKey(token.text())) {
+                corrected.append(sql, copied, token.start()).append(OLD_TYPES.get(token.text()));
+                copied = end;
+            } else if (!hasLimits || unlimited.lookingAt()) {
                 corrected.append(sql, copied, token.start()).append("DECFLOAT");
                 copied = hasLimits ? unlimited.end() : end;
             }
