@@ -17,8 +17,8 @@ final class EqualMeanings {
             ABS AVG CEIL CEILING COALESCE COUNT DENSE_RANK EXP FIRST_VALUE FLOOR LAG LAST_VALUE LEAD LENGTH LN LOG10 LTRIM MAX MIN MOD
             NULLIF POWER RANK REPLACE ROUND ROW_NUMBER RTRIM SIGN SQRT SUM TRIM""");
     private static final Set<String> STANDARD_FUNCTIONS = words("""
-            CHAR_LENGTH CHARACTER_LENGTH CONCAT CONCAT_WS CURRENT_TIME CURRENT_TIMESTAMP GREATEST LEAST LOCALTIME LOCALTIMESTAMP LOWER NOW
-            OCTET_LENGTH REPEAT UPPER""");
+            CHAR_LENGTH CHARACTER_LENGTH CONCAT CONCAT_WS CURRENT_TIME CURRENT_TIMESTAMP GREATEST LEAST LOCALTIME LOCALTIMESTAMP LOWER LPAD NOW
+            OCTET_LENGTH REPEAT RPAD UPPER""");
 
     /** SQLite changes the case of ASCII letters only. */
     private static final Map<DumpDialect, Set<String>> OWN_FUNCTIONS = Map.of(
@@ -74,9 +74,13 @@ final class EqualMeanings {
         return FIELDS.contains(name) ? name : dialect == DumpDialect.POSTGRESQL ? POSTGRES_FIELDS.get(name) : null;
     }
 
+    static boolean isPadded(ColumnType type) {
+        return type.sql().startsWith("CHARACTER(");
+    }
+
     /** Whether a value of this type becomes the same text. For example, H2 writes 10 as 1E+1, and true as TRUE. */
     static boolean hasSameText(ColumnType type, DumpDialect dialect) {
-        return type.family() == ColumnType.Family.TEXT
+        return (type.family() == ColumnType.Family.TEXT && !isPadded(type))
                 || type.family() == ColumnType.Family.INTEGER
                 // SQLite keeps the text of a date, and no trailing zeros.
                 || (dialect != DumpDialect.SQLITE

@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
@@ -27,6 +28,7 @@ final class ExpressionTranslator {
     /** SQLite's current time. A cast would convert a timestamp with a zone to the zone of the session. */
     private static final String NOW_IN_UTC = "FORMATDATETIME(CURRENT_TIMESTAMP, 'yyyy-MM-dd HH:mm:ss', 'en', 'UTC')";
 
+    private static final String UTC_TIMESTAMP = "CAST(" + NOW_IN_UTC.replace(":ss", ":ss.SSSSSS") + " AS TIMESTAMP)";
     private static final Set<String> DATE_FIELDS = Set.of("YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND");
     /** Keywords of H2 that are names in the dialects. */
     private static final Set<String> H2_KEYWORDS = Set.of(
@@ -107,6 +109,17 @@ final class ExpressionTranslator {
         return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubt);
     }
 
+    /** Like {@link #translate}, for the value of a column. */
+    static Translation translateValue(List<DumpToken> tokens, DumpSchema schema, DumpTable table, DumpColumn column) {
+        ExpressionTranslator translator = new ExpressionTranslator(schema, table.name.schema(), null, List.of(table));
+        if (column.type().family() == ColumnType.Family.INTEGER) {
+            translator.checkOperands(OperandRule.TO_INTEGER, tokens);
+        } else if (column.type().family() == ColumnType.Family.TEXT && tokens.size() == 1) {
+            translator.checkText(tokens);
+        }
+        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubt);
+    }
+
     /** Translates a statement or a value that runs during the load. The report receives a doubt. */
     static String translateToRun(List<DumpToken> tokens, DumpSchema schema, long line) {
         Translation result = translate(tokens, schema, schema.currentSchema(), null, schema.tables.values());
@@ -130,13 +143,53 @@ final class ExpressionTranslator {
                     && !operand.get(i + 1).is("THEN")) {
                 i++;
             }
-            String name =
-                    !token.isName() ? "" : valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
-            boolean differs = tables.stream()
-                    .map(table -> table.columns.get(name))
-                    .anyMatch(column -> column != null && !EqualMeanings.hasSameText(column.type(), dialect));
-            if (differs || token.isIn(OTHER_RESULTS)) {
-                doubt("the conversion of " + (differs ? name : "a computed value") + " to text");
+            List<DumpColumn> columns = columns(token);
+            if (columns.stream().anyMatch(column -> !EqualMeanings.hasSameText(column.type(), dialect))) {
+                doubt("the conversion of " + columns.get(0).name + " to text");
+            } else if (columns.isEmpty() && token.isIn(OTHER_RESULTS)) {
+                doubt("the conversion of a computed value to text");
+            }
+        }
+    }
+
+    /** Returns the columns that a token may mean. */
+    private List<DumpColumn> columns(DumpToken token) {
+        if (!token.isName()) {
+            return List.of();
+        }
+        String name = valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
+        return tables.stream()
+                .map(table -> table.columns.get(name))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Checks the operations of one expression, but not those within its parentheses. */
+    private void checkOperations(List<DumpToken> expression) {
+        boolean hasInterval = expression.stream().anyMatch(token -> token.is("INTERVAL"));
+        boolean hasSum = false;
+        for (TokenCursor in = new TokenCursor(expression, 0); !in.atEnd(); in.skip()) {
+            String operation = in.peek().keyword();
+            hasSum |= operation.equals("SUM");
+            if (operation.equals("||")) {
+                checkText(expression);
+            } else if (dialect == SQLITE && hasSum && operation.equals("/")) {
+                // In H2 the sum of BIGINT is a decimal, whose quotient keeps its fraction.
+                doubt("the division of a sum");
+            } else if (!hasInterval) {
+                checkOperands(operation, expression);
+            }
+        }
+    }
+
+    private void checkOperands(String operation, List<DumpToken> operands) {
+        for (OperandRule rule : OperandRule.ALL) {
+            if (rule.dialects().contains(dialect) && rule.operations().contains(operation)) {
+                operands.stream()
+                        .flatMap(token -> columns(token).stream())
+                        .filter(rule.differsFor())
+                        .findFirst()
+                        .ifPresent(column -> doubt(operation + " of " + column.name));
             }
         }
     }
@@ -146,10 +199,7 @@ final class ExpressionTranslator {
             throw new DumpException(in.line(), "an expression has more than " + MAX_DEPTH + " levels");
         }
         for (TokenCursor parts = new TokenCursor(in.rest(), in.line()); !parts.atEnd(); ) {
-            List<DumpToken> part = parts.until(BETWEEN_EXPRESSIONS);
-            if (new TokenCursor(part, 0).skipPast("||")) {
-                checkText(part);
-            }
+            checkOperations(parts.until(BETWEEN_EXPRESSIONS));
         }
         StringBuilder sql = new StringBuilder();
         while (!in.atEnd()) {
@@ -174,7 +224,19 @@ final class ExpressionTranslator {
             return "CURRENT_TIMESTAMP";
         }
         if (in.at("(")) {
-            return "(" + all(in.group()) + ")";
+            TokenCursor group = in.group();
+            String days = dialect == POSTGRESQL ? daysBetween(group.rest()) : null;
+            return days != null ? days : "(" + all(group) + ")";
+        }
+        if (in.at("now", "(", ")", "AT", "TIME", "ZONE") && in.peek(6).text().equalsIgnoreCase("utc")) {
+            in.skipPast("ZONE");
+            in.next();
+            in.accept("::", "text");
+            return UTC_TIMESTAMP;
+        }
+        if (in.at("AT", "TIME", "ZONE")) {
+            // PostgreSQL also changes whether the value has a zone.
+            doubt("AT TIME ZONE");
         }
         if (in.at("::")) {
             List<DumpToken> operand = in.lastOperand();
@@ -190,6 +252,22 @@ final class ExpressionTranslator {
             case WORD, NAME -> name(token, in);
             default -> symbol(token, in);
         };
+    }
+
+    /** Returns null unless the tokens subtract two columns of dates. pg_dump puts each such operation in parentheses. */
+    private String daysBetween(List<DumpToken> tokens) {
+        TokenCursor in = new TokenCursor(tokens, 0);
+        List<DumpToken> later = in.until(Set.of("-"));
+        return in.accept("-") && isDateColumn(later) && isDateColumn(in.rest())
+                ? "DATEDIFF(DAY, " + all(in) + ", " + all(new TokenCursor(later, in.line())) + ")"
+                : null;
+    }
+
+    private boolean isDateColumn(List<DumpToken> path) {
+        boolean isName = path.size() == 1 || (path.size() == 3 && path.get(1).is("."));
+        List<DumpColumn> columns = isName ? columns(path.get(path.size() - 1)) : List.of();
+        return !columns.isEmpty()
+                && columns.stream().allMatch(column -> column.type().equals(ColumnType.DATE));
     }
 
     /** PostgreSQL sorts NULL above all values, and H2 below them. */
@@ -214,6 +292,8 @@ final class ExpressionTranslator {
         }
         if (type.candidates().get(0).family() == ColumnType.Family.TEXT) {
             checkText(operand);
+        } else if (type.candidates().get(0).family() == ColumnType.Family.INTEGER && dialect != SQLITE) {
+            checkOperands(OperandRule.TO_INTEGER, operand);
         }
         return type.candidates().get(0);
     }
@@ -401,7 +481,9 @@ final class ExpressionTranslator {
                         .forEach(item -> arguments.add(all(item)));
                 String order = group.atEnd() ? "" : " " + all(group);
                 String known = knownFunction(name, arguments, in);
-                if (known == null && !EqualMeanings.isFunction(name, arguments, dialect)) {
+                // A list of columns follows the name of a common table expression.
+                boolean isColumnList = in.at("AS", "(");
+                if (known == null && !isColumnList && !EqualMeanings.isFunction(name, arguments, dialect)) {
                     doubt("the function " + token.text());
                 }
                 String written = name.matches("\\w+") ? name : SqlNames.quoted(name);
@@ -428,7 +510,13 @@ final class ExpressionTranslator {
                     "CLOCK_TIMESTAMP/0" -> "CURRENT_TIMESTAMP";
             case "CURDATE/0" -> "CURRENT_DATE";
             case "GEN_RANDOM_UUID/0", "UUID_GENERATE_V4/0", "UUID/0" -> "RANDOM_UUID()";
-            case "TIMEZONE/2" -> "(" + arguments.get(1) + " AT TIME ZONE " + first.replace("'utc'", "'UTC'") + ")";
+            case "TIMEZONE/2" -> {
+                if (first.equalsIgnoreCase("'utc'") && arguments.get(1).equals("CURRENT_TIMESTAMP")) {
+                    yield UTC_TIMESTAMP;
+                }
+                doubt("the function timezone");
+                yield "(" + arguments.get(1) + " AT TIME ZONE " + first.replace("'utc'", "'UTC'") + ")";
+            }
             case "JSON_VALID/1" -> "(" + first + " IS NULL OR " + first + " IS JSON)";
             case "IF/3", "IIF/3" ->
                 "CASE WHEN " + first + " THEN " + arguments.get(1) + " ELSE " + arguments.get(2) + " END";

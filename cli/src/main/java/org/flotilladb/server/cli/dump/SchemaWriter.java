@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.SqlNames;
@@ -229,7 +230,8 @@ final class SchemaWriter {
 
     /** Returns an expression of a column as SQL. Returns null and lists it if the database rejects it. */
     private String expression(DumpTable table, DumpColumn column, List<DumpToken> tokens, String what) {
-        String sql = translate(tokens, table, null, column.line, what);
+        String sql =
+                translate(() -> ExpressionTranslator.translateValue(tokens, schema, table, column), column.line, what);
         if (sql == null) {
             return null;
         }
@@ -243,11 +245,10 @@ final class SchemaWriter {
     }
 
     /** Returns null and lists the expression unless it is known to keep its meaning. */
-    private String translate(List<DumpToken> tokens, DumpTable table, String valueColumn, long line, String what) {
+    private String translate(Supplier<Translation> translation, long line, String what) {
         String problem;
         try {
-            Translation result =
-                    ExpressionTranslator.translate(tokens, schema, table.name.schema(), valueColumn, List.of(table));
+            Translation result = translation.get();
             if (result.doubt() == null) {
                 return result.sql();
             }
@@ -404,7 +405,11 @@ final class SchemaWriter {
 
     private void createCheck(DumpTable table, TableCheck check) {
         String what = describe("check", check.name(), table);
-        String condition = translate(check.condition(), table, check.valueColumn(), check.line(), what);
+        String condition = translate(
+                () -> ExpressionTranslator.translate(
+                        check.condition(), schema, table.name.schema(), check.valueColumn(), List.of(table)),
+                check.line(),
+                what);
         if (condition != null) {
             String add = "ALTER TABLE " + table.name.sql() + " ADD ";
             String own = check.valueColumn() == null ? check.name() : null;

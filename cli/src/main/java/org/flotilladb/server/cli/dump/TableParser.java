@@ -167,6 +167,9 @@ final class TableParser {
         }
         long line = in.line();
         DumpToken nameToken = in.name();
+        if (in.rest().stream().anyMatch(token -> token.is("ZEROFILL"))) {
+            report.leftOut(line, "ZEROFILL: Flotilla shows numbers without leading zeros");
+        }
         DumpColumn column = new DumpColumn(schema.name(nameToken), line, schema.types.read(in), schema.dialect);
         DumpColumn earlier = table.columns.put(column.name, column);
         if (earlier != null) {

@@ -102,7 +102,8 @@ final class TargetDatabase {
         } catch (SQLTimeoutException e) {
             return e;
         } catch (SQLException e) {
-            return rejection(e, line);
+            // H2 reports some errors of arithmetic as general ones.
+            return "HY000".equals(e.getSQLState()) ? e : rejection(e, line);
         }
     }
 

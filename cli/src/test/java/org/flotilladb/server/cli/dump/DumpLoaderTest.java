@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DumpLoaderTest {
     private static final String URL = "jdbc:flotilla:mem:dump-loader";
@@ -278,6 +280,34 @@ class DumpLoaderTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+            postgresql @ length(c)                         @ LENGTH of C
+            postgresql @ (c)::text || 'x'                  @ the conversion of C to text
+            postgresql @ (f)::integer                      @ the conversion to an integer of F
+            postgresql @ round(f)                          @ ROUND of F
+            postgresql @ (CURRENT_DATE - d)                @ - of D
+            postgresql @ s AT TIME ZONE 'Europe/Berlin'    @ AT TIME ZONE
+            mysql      @ d + 1                             @ + of D
+            sqlite     @ sum(i) / count(*)                 @ the division of a sum
+            sqlite     @ n / 2                             @ / of N
+            sqlite     @ f % 2                             @ % of F
+            sqlite     @ s > '2024-01-01 12:00:00'         @ > of S
+            postgresql @ (ln)::text || ' ' || i            @
+            postgresql @ d - '1 day'::interval             @
+            postgresql @ timezone('utc'::text, now())      @
+            postgresql @ now() AT TIME ZONE 'utc'::text    @
+            sqlite     @ i / 2 + f / 2                     @
+            """)
+    void operationIsListedOnlyIfItDiffersForItsOperands(String dialect, String expression, String doubt)
+            throws Exception {
+        String report = load(
+                dialect,
+                "CREATE TABLE t (c char(5), f double precision, d date, s timestamp, i integer,"
+                        + " n decimal(9, 2), ln text); CREATE VIEW v AS SELECT " + expression + " AS x FROM t;");
+        assertTrue(doubt == null ? !report.contains("the view") : report.contains("needs a test: " + doubt), report);
+    }
+
     @Test
     void generatedColumnIsComputedOnlyIfItGivesTheValuesOfTheDump() throws Exception {
         String report = load("mysql", """
@@ -300,6 +330,14 @@ class DumpLoaderTest {
                 """);
         assertTrue(report.contains("the view SHARES: Division by zero") && report.contains("the view TOTAL"), report);
         assertEquals("T|PUBLIC", run("SHOW TABLES"));
+        report = load("postgresql", """
+                CREATE TABLE d (a date, b date);
+                INSERT INTO d VALUES ('2024-01-01', '2024-01-31');
+                CREATE VIEW weeks AS SELECT b - a AS w, (COALESCE(b, a) - a) / 7.0 AS x FROM d;
+                CREATE VIEW days AS SELECT (d.b - d.a) / 7 AS w FROM d;
+                """);
+        assertTrue(report.contains("the view WEEKS"), report);
+        assertEquals("4", run("SELECT * FROM days"));
     }
 
     @Test

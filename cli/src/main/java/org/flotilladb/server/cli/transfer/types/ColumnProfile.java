@@ -109,6 +109,9 @@ final class ColumnProfile {
         }
         if (!(time instanceof LocalTime)) {
             spelledDate(line, value);
+            if (time instanceof LocalDate || time.getLong(ChronoField.NANO_OF_DAY) == 0) {
+                spelled(line, value, "midnight", time instanceof LocalDate ? "omitted" : "written");
+            }
         }
         if (time instanceof LocalDate) {
             return Family.DATE;

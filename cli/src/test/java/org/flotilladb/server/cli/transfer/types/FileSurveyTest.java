@@ -74,6 +74,7 @@ class FileSurveyTest {
             .5 & 0.5                          | VARCHAR
             0 & -0                            | VARCHAR
             1.2.2024 & 1.02.2024              | VARCHAR
+            2024-01-31 & 2024-01-31 00:00     | VARCHAR
             9.2.2024 & 10.12.2024             | DATE
             2024-01-31 & 1 Feb 2024           | VARCHAR
             2024-01-31 & 2024-02-30           | VARCHAR
