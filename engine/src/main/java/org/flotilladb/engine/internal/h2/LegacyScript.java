@@ -60,7 +60,7 @@ public final class LegacyScript {
 
     /**
      * @param script returns null at its end
-     * @param isVersion1 whether a decimal without a precision has any scale, as in H2 1
+     * @param isVersion1 whether H2 1 has written it. Later versions need only the order of their views
      */
     public static void correct(Supplier<String> script, boolean isVersion1, Sink out) throws IOException, SQLException {
         List<View> views = new ArrayList<>();

@@ -71,7 +71,9 @@ public final class ImportJob implements AutoCloseable {
     /** Starts the job of a load that cannot continue after an interruption, and ends such an earlier one. */
     public static ImportJob withoutCheckpoints(Connection connection, SourceFile file)
             throws IOException, SQLException {
-        ImportJob job = new ImportJob(connection, file, " as a dump", checkpoint -> false);
+        // The size keeps apart the dumps that several commands read from their standard input.
+        String target = " as a dump of " + file.sizeBytes() + " bytes";
+        ImportJob job = new ImportJob(connection, file, target, checkpoint -> false);
         job.discard();
         job.start();
         return job;

@@ -53,7 +53,7 @@ public final class Passphrase {
 
     /**
      * Returns the seal of a new file, or null without a passphrase. Throws if the previous backup has another passphrase: a process with a
-     * wrong setting must not write backups that anyone can read, or nobody.
+     * wrong setting must not write backups in plain, or with an unknown passphrase.
      *
      * @param previous the newest backup of the directory, or null
      */
