@@ -321,16 +321,20 @@ final class TransactionLocks {
         long deadlineNs = Math.max(attempt.deadlineNs, nowNs) + requestTimeoutMs * 1_000_000L;
         // A live leader responds earlier, at the latest to report a repeated request.
         long responseMs = Math.min(waitMs, 2 * requestTimeoutMs) + requestTimeoutMs;
-        return client.router().call(route, request, deadlineNs, responseMs).thenCompose(result -> {
-            if (result.failure() != null) {
-                return CompletableFuture.failedFuture(result.failure());
-            }
-            if (result.regroup()) {
-                return client.regroup(deadlineNs, () -> send(attempt, forUpdateTs));
-            }
-            RegionResponse response = result.response();
-            return onResponse(attempt, part, response.hasLate() ? confirm(attempt, response) : forUpdateTs, response);
-        });
+        // At a new leader, the request of an ended wait would take locks and close deadlock cycles.
+        return client.router()
+                .callWhile(() -> isWanted(attempt), route, request, deadlineNs, responseMs)
+                .thenCompose(result -> {
+                    if (result.failure() != null) {
+                        return CompletableFuture.failedFuture(result.failure());
+                    }
+                    if (result.regroup()) {
+                        return client.regroup(deadlineNs, () -> send(attempt, forUpdateTs));
+                    }
+                    RegionResponse response = result.response();
+                    return onResponse(
+                            attempt, part, response.hasLate() ? confirm(attempt, response) : forUpdateTs, response);
+                });
     }
 
     /** Returns the timestamp that the leader has taken for this request. */

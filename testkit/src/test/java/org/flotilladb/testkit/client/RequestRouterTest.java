@@ -111,6 +111,23 @@ class RequestRouterTest {
     }
 
     @Test
+    void routerDoesNotRepeatARequestThatIsNoLongerWanted() {
+        run("ok");
+        transport.script.addAll(List.of("timed-out", "ok"));
+        CompletableFuture<Result> call = router.callWhile(
+                () -> transport.requestedAddresses.size() < 2,
+                route,
+                RegionRequest.newBuilder(),
+                node.nanoTime() + TIMEOUT_MS * 1_000_000L,
+                100);
+        while (!call.isDone()) {
+            assertTrue(time.step());
+        }
+        assertTrue(call.join().regroup() && call.join().maybeExecuted());
+        assertEquals(List.of("s1", "s1"), transport.requestedAddresses);
+    }
+
+    @Test
     void routerWaitsForRetryDelayOfBusyStore() {
         assertEquals("ok", run("busy-for-300-ms ok"));
         long pausedMs = transport.requestedAtMs.get(1) - transport.requestedAtMs.get(0);

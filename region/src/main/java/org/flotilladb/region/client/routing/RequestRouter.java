@@ -3,6 +3,7 @@ package org.flotilladb.region.client.routing;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
@@ -77,13 +78,26 @@ public final class RequestRouter {
 
     public CompletableFuture<Result> call(
             Route route, RegionRequest.Builder request, long deadlineNs, long requestTimeoutMs) {
-        return start(new Call(route, request, deadlineNs, requestTimeoutMs, () -> {}));
+        return callWhile(() -> true, route, request, deadlineNs, requestTimeoutMs);
+    }
+
+    /**
+     * Sends a request that must not reach a leader after its purpose has ended. Instead of sending it then, the call ends
+     * like one whose Region has changed.
+     */
+    public CompletableFuture<Result> callWhile(
+            BooleanSupplier isWanted,
+            Route route,
+            RegionRequest.Builder request,
+            long deadlineNs,
+            long requestTimeoutMs) {
+        return start(new Call(route, request, deadlineNs, requestTimeoutMs, () -> {}, isWanted));
     }
 
     /** @param progress runs on any thread when the call takes longer because of a slow transfer that advances */
     public CompletableFuture<Result> call(
             Route route, RegionRequest.Builder request, long deadlineNs, Runnable progress) {
-        return start(new Call(route, request, deadlineNs, settings.requestTimeoutMs(), progress));
+        return start(new Call(route, request, deadlineNs, settings.requestTimeoutMs(), progress, () -> true));
     }
 
     private static CompletableFuture<Result> start(Call call) {
@@ -97,6 +111,7 @@ public final class RequestRouter {
         private volatile long deadlineNs;
         private final long allowedNs;
         private final Runnable progress;
+        private final BooleanSupplier isWanted;
         private final long requestTimeoutMs;
         private final Route route;
         private long leaderStoreId;
@@ -106,8 +121,15 @@ public final class RequestRouter {
         private RetryBackoff backoff;
         private String lastError = "no response";
 
-        Call(Route route, RegionRequest.Builder request, long deadlineNs, long requestTimeoutMs, Runnable progress) {
+        Call(
+                Route route,
+                RegionRequest.Builder request,
+                long deadlineNs,
+                long requestTimeoutMs,
+                Runnable progress,
+                BooleanSupplier isWanted) {
             this.progress = progress;
+            this.isWanted = isWanted;
             this.allowedNs =
                     Math.min(deadlineNs - environment.clock().nanoTime(), settings.operationTimeoutMs() * 1_000_000L);
             this.route = route;
@@ -118,6 +140,10 @@ public final class RequestRouter {
         }
 
         void send() {
+            if (!isWanted.getAsBoolean()) {
+                result.complete(new Result(null, maybeExecuted, null));
+                return;
+            }
             Region region = route.region();
             Peer target = null;
             for (int i = 0; i < region.getPeersCount(); i++) {
