@@ -255,6 +255,11 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public void owns(List<byte[]> prefixes) {
+        transaction.buffer().own(prefixes);
+    }
+
+    @Override
     public void changesCatalog() {
         transaction.buffer().markCatalogChange();
     }

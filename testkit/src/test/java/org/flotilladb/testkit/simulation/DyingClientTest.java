@@ -103,6 +103,13 @@ class DyingClientTest extends ReadScenario {
             Transaction t = client.begin(IsolationLevel.SNAPSHOT);
             return t.getAll(keys).thenCompose(rows -> putAll(t, keys, value));
         }));
+        lives.add(new Life("commits many keys in two Regions", false, false, (client, keys, value) -> {
+            Transaction t = client.begin(IsolationLevel.SNAPSHOT);
+            for (int i = 0; i < 300; i++) {
+                t.put(WorkloadKeys.bytes(WorkloadKeys.text(keys.get(2)) + i), value);
+            }
+            return t.getAll(keys).thenCompose(rows -> putAll(t, keys, value));
+        }));
         lives.add(new Life("commits what depends on all that it has read", false, false, (client, keys, value) -> {
             Transaction t = client.begin(IsolationLevel.SERIALIZABLE);
             return t.scan(keys.get(0), keys.get(1), false, 10, 1000)

@@ -78,6 +78,7 @@ class SeededBugsTest {
                 arguments("missing-primary-is-rollback", DRAWN),
                 arguments("unknown-as-failed", DRAWN),
                 arguments("secondaries-before-primary", DRAWN),
+                arguments("bulk-without-timestamp", DRAWN),
                 arguments("async-max-ts-unseen", DRAWN),
                 arguments("async-latches-invisible", DRAWN),
                 arguments("async-commit-ts-of-one-region", DRAWN),
@@ -138,6 +139,7 @@ class SeededBugsTest {
             settings = faults.isEmpty() ? settings : settings.withFaults(faults);
             settings = MOVING.contains(bug) ? settings.withMoving(true) : settings;
             settings = DIRECTED.contains(bug) ? settings.withDirected(true) : settings;
+            settings = bug.startsWith("bulk-") ? settings.withBug("each-commit-is-bulk") : settings;
             boolean defect = Character.isUpperCase(bug.charAt(0));
             try {
                 SimulationRunner.run(

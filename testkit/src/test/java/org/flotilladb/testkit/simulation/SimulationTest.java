@@ -101,6 +101,18 @@ class SimulationTest {
         assertTrue(totals.asyncCommits > 0 && totals.twoPhaseCommits > 0, "a commit protocol was not used");
     }
 
+    /** The workloads have few keys, so a switch gives their commits the protocol of loads. */
+    @Test
+    @Tag("simulation")
+    void bulkCommitsKeepInvariants() {
+        Totals totals = new Totals();
+        long first = Long.getLong("flotilla.seed", 201);
+        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 3); seed++) {
+            totals.add(SimulationRunner.run(SimulationSettings.of(seed).withBug("each-commit-is-bulk")));
+        }
+        assertTrue(totals.twoPhaseCommits > 0, totals::toString);
+    }
+
     /** Runs {@code flotilla.seeds} seeds from {@code flotilla.seed} on, a few of them on RocksDB. */
     @Test
     @Tag("simulation")

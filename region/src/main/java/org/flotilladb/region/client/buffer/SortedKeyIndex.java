@@ -33,12 +33,21 @@ final class SortedKeyIndex {
 
     /** The key's newest record, or {@link WriteLog#NO_RECORD}. */
     long find(byte[] key) {
-        if (size == 0) {
+        if (isAboveAll(key)) {
             return WriteLog.NO_RECORD;
         }
         Leaf leaf = leaves.get(leafOf(key));
         int slot = slotOf(leaf, key);
         return holds(leaf, slot, key) ? leaf.positions[slot] : WriteLog.NO_RECORD;
+    }
+
+    /** Loads write their keys in ascending order, so this comparison usually replaces both searches. */
+    private boolean isAboveAll(byte[] key) {
+        if (size == 0) {
+            return true;
+        }
+        Leaf last = leaves.get(leaves.size() - 1);
+        return log.compareKey(last.positions[last.size - 1], key) < 0;
     }
 
     private boolean holds(Leaf leaf, int slot, byte[] key) {
@@ -80,9 +89,10 @@ final class SortedKeyIndex {
         if (leaves.isEmpty()) {
             leaves.add(new Leaf());
         }
-        int number = leafOf(key);
+        boolean appends = isAboveAll(key);
+        int number = appends ? leaves.size() - 1 : leafOf(key);
         Leaf leaf = leaves.get(number);
-        int slot = slotOf(leaf, key);
+        int slot = appends ? leaf.size : slotOf(leaf, key);
         if (holds(leaf, slot, key)) {
             leaf.positions[slot] = position;
             return;

@@ -52,6 +52,7 @@ public final class WriteBuffer {
 
     private final InsertLocks insertLocks = new InsertLocks();
 
+    private List<ByteString> ownedPrefixes = List.of();
     private long bytes;
     private long takenBytes;
     private int writeCount;
@@ -325,6 +326,15 @@ public final class WriteBuffer {
     /** Marks the transaction of a DDL statement, which does not use an async commit. */
     public void markCatalogChange() {
         changesCatalog = true;
+    }
+
+    /** Declares that no other transaction writes keys with these prefixes while this one runs. */
+    public void own(List<byte[]> prefixes) {
+        ownedPrefixes = prefixes.stream().map(ProtoBytes::wrap).toList();
+    }
+
+    public List<ByteString> ownedPrefixes() {
+        return ownedPrefixes;
     }
 
     public boolean changesCatalog() {

@@ -32,9 +32,15 @@ final class CommitBatcher {
     /** More requests could wait in a Store's queue until the request timeout. */
     private static final int MAX_CONCURRENT_REQUESTS = 8;
 
+    /** For fewer keys, the locks that a bulk commit saves are not worth a transaction without heartbeats. */
+    private static final int MIN_BULK_KEYS = 256;
+
     private final RegionClient client;
     private final WriteBuffer buffer;
     private final List<Mutation> whole;
+    /** The part of {@link #whole} about which requests are sent. */
+    private volatile List<Mutation> selected;
+
     private volatile CompletableFuture<Void> remaining = CompletableFuture.completedFuture(null);
 
     CommitBatcher(RegionClient client, WriteBuffer buffer) {
@@ -43,11 +49,43 @@ final class CommitBatcher {
         Parts parts = new Parts(buffer.mutations(true), null, MAX_REQUEST_KEYS, MAX_REQUEST_BYTES);
         List<Mutation> first = parts.next();
         this.whole = parts.hasNext() ? null : first;
+        this.selected = whole;
     }
 
     /** All mutations if they fit one request; otherwise null. */
     List<Mutation> whole() {
         return whole;
+    }
+
+    /** Limits the next requests to a part of {@link #whole}. */
+    void select(List<Mutation> keys) {
+        selected = keys;
+    }
+
+    /** The primary of a bulk commit, or null. It is in the middle of the bytes, so a Region that has most of them has it. */
+    ByteString bulkPrimary() {
+        if (whole == null
+                || buffer.changesCatalog()
+                || (whole.size() < MIN_BULK_KEYS
+                        && !client.environment().failPoints().hit("each-commit-is-bulk"))) {
+            return null;
+        }
+        ByteString primary = null;
+        long leftBytes = wholeBytes() / 2;
+        for (int i = 0; i < whole.size() && (primary == null || leftBytes >= 0); i++) {
+            Mutation key = whole.get(i);
+            primary = WriteBuffer.writes(key.getKind()) ? key.getKey() : primary;
+            leftBytes -= sizeBytes(key);
+        }
+        return primary;
+    }
+
+    long wholeBytes() {
+        return whole.stream().mapToLong(CommitBatcher::sizeBytes).sum();
+    }
+
+    private static long sizeBytes(Mutation key) {
+        return (long) key.getKey().size() + key.getValue().size();
     }
 
     /** A request about keys of one Region. */
@@ -67,8 +105,9 @@ final class CommitBatcher {
     CompletableFuture<Void> send(boolean values, ByteString last, LongSupplier deadlineNs, Request request) {
         if (whole != null) {
             // A few keys go to all their Regions at the same time, so that one round of syncs stores them.
-            boolean few = whole.size() <= AsyncCommitLimits.MAX_KEYS;
-            return toRegions(whole, few ? whole.size() : MAX_CONCURRENT_REQUESTS, deadlineNs, request);
+            List<Mutation> keys = selected;
+            boolean few = keys.size() <= AsyncCommitLimits.MAX_KEYS;
+            return toRegions(keys, few ? keys.size() : MAX_CONCURRENT_REQUESTS, deadlineNs, request);
         }
         Parts parts = new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
         Iterator<Supplier<? extends CompletableFuture<?>>> requests = new Iterator<>() {
@@ -168,7 +207,7 @@ final class CommitBatcher {
             List<Mutation> part = new ArrayList<>();
             long bytes = 0;
             while (next != null && part.size() < maxKeys) {
-                bytes += next.getKey().size() + next.getValue().size();
+                bytes += sizeBytes(next);
                 if (!part.isEmpty() && bytes > maxBytes) {
                     break;
                 }

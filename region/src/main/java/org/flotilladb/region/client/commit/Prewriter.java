@@ -26,7 +26,6 @@ import org.flotilladb.region.client.routing.RegionClient;
 final class Prewriter {
     private static final long LOCK_WAIT_MS = 1000;
     private static final int LARGE_ROW_BYTES = 1 << 20;
-    /** No heartbeat can extend a lock that is still on its way. A large row has the time of a link of this speed. */
     private static final int SLOW_LINK_BYTES_PER_MS = 250;
 
     private final RegionClient client;
@@ -52,12 +51,20 @@ final class Prewriter {
         default void locked(List<Mutation> keys, PrewriteResponse response) {}
     }
 
-    /** @param lockWaitMs how long to wait for rows that other transactions have locked but not written */
-    Prewriter(RegionClient client, LockResolver resolver, CommitInput transaction, long lockWaitMs) {
+    /**
+     * @param bulkPrimary null for the usual primary
+     * @param lockWaitMs how long to wait for rows that other transactions have locked but not written
+     */
+    Prewriter(
+            RegionClient client,
+            LockResolver resolver,
+            CommitInput transaction,
+            ByteString bulkPrimary,
+            long lockWaitMs) {
         this.client = client;
         this.resolver = resolver;
         this.transaction = transaction;
-        this.primary = choosePrimary();
+        this.primary = bulkPrimary != null ? bulkPrimary : choosePrimary();
         this.isLarge = transaction.buffer().isLarge();
         this.deadlineNs = client.router().deadlineNs();
         this.locksUntilNs = client.nowNs() + lockWaitMs * 1_000_000L;
@@ -113,10 +120,15 @@ final class Prewriter {
         return committedTs;
     }
 
+    /** Lets all locks last until so many bytes have arrived, because no heartbeat can extend a missing primary. */
+    void outlastTransfer(long sizeBytes) {
+        minTtlMs = ttlMs() + sizeBytes / SLOW_LINK_BYTES_PER_MS;
+    }
+
     PrewriteRequest.Builder request(List<Mutation> keys) {
         for (Mutation key : keys) {
             if (key.getValue().size() > LARGE_ROW_BYTES && key.getKey().equals(primary) && minTtlMs == 0) {
-                minTtlMs = ttlMs() + key.getValue().size() / SLOW_LINK_BYTES_PER_MS;
+                outlastTransfer(key.getValue().size());
             }
         }
         PrewriteRequest.Builder request = PrewriteRequest.newBuilder();
@@ -124,6 +136,7 @@ final class Prewriter {
         keys.forEach(request::addMutations);
         liveOwners.forEach(request::addLookedInto);
         transaction.schemaVersions().forEach(request::addPlanned);
+        transaction.buffer().ownedPrefixes().forEach(request::addOwned);
         return request.setPrimary(primary)
                 .setStartTs(transaction.startTs())
                 .setTtlMs(ttlMs())

@@ -1,7 +1,9 @@
 package org.flotilladb.region.client.commit;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.KeyError;
@@ -26,6 +28,7 @@ import org.flotilladb.region.client.routing.RequestRouter.Result;
  * <ul>
  * <li>If all keys are in one Region, one request and one log entry commit the transaction.
  * <li>A few writes in several Regions are committed by their prewrites, see {@link AsyncCommit}.
+ * <li>A bulk commit prewrites the other Regions, and then commits the Region of the primary in one phase.
  * <li>Otherwise the client prewrites all keys in parallel, requests the commit timestamp, and commits the primary. Then
  * the transaction is committed, and the client commits the other keys.
  * </ul>
@@ -49,6 +52,7 @@ public final class TransactionCommitter {
     private final List<Mutation> whole;
 
     private final ByteString primary;
+    private final boolean isBulk;
     private final ReadSetValidator validator;
     private final CommitBatcher batcher;
     private final Prewriter prewriter;
@@ -75,7 +79,9 @@ public final class TransactionCommitter {
         this.startTs = transaction.startTs();
         this.batcher = new CommitBatcher(client, transaction.buffer());
         this.whole = batcher.whole();
-        this.prewriter = new Prewriter(client, resolver, transaction, lockWaitMs);
+        ByteString bulkPrimary = batcher.bulkPrimary();
+        this.isBulk = bulkPrimary != null;
+        this.prewriter = new Prewriter(client, resolver, transaction, bulkPrimary, lockWaitMs);
         this.heartbeats = new PrimaryHeartbeats(client, prewriter);
         this.primary = prewriter.primary();
         this.pushBackoff = new RetryBackoff(client.environment().random());
@@ -100,25 +106,30 @@ public final class TransactionCommitter {
                     }
                     Route route = groups.keySet().iterator().next();
                     if (groups.size() > 1 || !validator.within(route)) {
-                        return deferred.sendWith(this::severalRegions);
+                        return deferred.sendWith(() -> severalRegions(groups));
                     }
                     RetryBackoff backoff = new RetryBackoff(client.environment().random());
-                    return deferred.sendWith(() -> onePhase(route, backoff));
+                    return deferred.sendWith(() -> onePhase(route, whole, transaction.minCommitTs(), backoff));
                 })
                 .thenCompose(next -> next);
     }
 
-    private CompletableFuture<Void> severalRegions() {
-        // An attempt in one phase that is still on its way could write locks of the other kind.
-        return !maybeExecuted && transaction.late() == null && AsyncCommit.isPossible(client, transaction, whole)
-                ? new AsyncCommit(client, resolver, counters, batcher, prewriter).run()
-                : twoPhases();
+    private CompletableFuture<Void> severalRegions(Map<Route, List<Mutation>> groups) {
+        // An attempt in one phase that is still on its way could write locks of another kind, or commit all keys.
+        if (maybeExecuted || transaction.late() != null) {
+            return twoPhases();
+        }
+        if (AsyncCommit.isPossible(client, transaction, whole)) {
+            return new AsyncCommit(client, resolver, counters, batcher, prewriter).run();
+        }
+        return isBulk && validator.isEmpty() ? bulk(groups) : twoPhases();
     }
 
     // ---- one phase -------------------------------------------------------------------------------------------------
 
-    private CompletableFuture<Void> onePhase(Route route, RetryBackoff backoff) {
-        PrewriteRequest.Builder prewrite = prewriter.request(whole).setOnePhase(true);
+    private CompletableFuture<Void> onePhase(Route route, List<Mutation> keys, long minCommitTs, RetryBackoff backoff) {
+        PrewriteRequest.Builder prewrite =
+                prewriter.request(keys).setOnePhase(true).setMinCommitTs(minCommitTs);
         validator.reads().forEach(prewrite::addReads);
         RegionRequest.Builder request = RegionRequest.newBuilder().setPrewrite(prewrite);
         if (transaction.late() != null) {
@@ -131,21 +142,25 @@ public final class TransactionCommitter {
                 return fail(result.failure());
             }
             if (result.regroup()) {
-                return prewriter.isPastDeadline() ? fail(deadlineExceeded()) : run();
+                return prewriter.isPastDeadline() ? fail(deadlineExceeded()) : mayHaveLocks ? twoPhases() : run();
             }
             if (transaction.late() != null) {
                 client.placement().received(result.response().getLate());
             }
             PrewriteResponse response = result.response().getPrewrite();
             if (response.getOnePhaseCommitTs() > 0) {
+                if (mayHaveLocks) {
+                    return finished(response.getOnePhaseCommitTs());
+                }
                 counters.countOnePhase();
                 return CompletableFuture.completedFuture(null);
             }
             if (response.getErrorsCount() > 0) {
                 return prewriter
                         .awaitLocks(response, backoff)
-                        .handle((free, failure) ->
-                                failure == null ? onePhase(route, backoff) : fail(ClientException.of(failure)))
+                        .handle((free, failure) -> failure == null
+                                ? onePhase(route, keys, minCommitTs, backoff)
+                                : fail(ClientException.of(failure)))
                         .thenCompose(next -> next);
             }
             // Either an earlier attempt in two phases has locked the keys, or the read set is too large to validate in
@@ -160,6 +175,32 @@ public final class TransactionCommitter {
                 "the commit timed out after " + client.settings().operationTimeoutMs() / 1000.0 + " s");
     }
 
+    /** The keys in the Region of the primary get no locks, which saves two of the three writes for each of them. */
+    private CompletableFuture<Void> bulk(Map<Route, List<Mutation>> groups) {
+        Route last = groups.keySet().stream()
+                .filter(route -> groups.get(route).stream()
+                        .anyMatch(each -> each.getKey().equals(primary)))
+                .findFirst()
+                .orElseThrow();
+        List<Mutation> others = new ArrayList<>();
+        groups.forEach((route, keys) -> others.addAll(route.equals(last) ? List.of() : keys));
+        mayHaveLocks = true;
+        batcher.select(others);
+        prewriter.outlastTransfer(batcher.wholeBytes());
+        RetryBackoff backoff = new RetryBackoff(client.environment().random());
+        return prewriter
+                .lockAll(batcher, this::notePrewrite)
+                // The leader of the primary does not know the reads that the other Regions have served before these
+                // locks.
+                .thenCompose(locked -> client.environment().failPoints().hit("bulk-without-timestamp")
+                        ? CompletableFuture.completedFuture(transaction.minCommitTs())
+                        : client.placement().timestamp())
+                .handle((ts, failure) -> failure == null
+                        ? onePhase(last, groups.get(last), ts, backoff)
+                        : fail(ClientException.of(failure)))
+                .thenCompose(next -> next);
+    }
+
     // ---- two phases ------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> twoPhases() {
@@ -167,12 +208,10 @@ public final class TransactionCommitter {
             return fail(new ClientException(ClientException.Kind.UNCONFIRMED, "the commit needs two phases"));
         }
         mayHaveLocks = true;
+        batcher.select(whole);
         heartbeats.start();
         return prewriter
-                .lockAll(
-                        batcher,
-                        (request, keys) ->
-                                notePrewrite(keys.get(keys.size() - 1).getKey()))
+                .lockAll(batcher, this::notePrewrite)
                 .handle((done, failure) -> failure)
                 .thenCompose(failure -> {
                     if (prewriter.committedTs() > 0) {
@@ -182,7 +221,8 @@ public final class TransactionCommitter {
                 });
     }
 
-    private synchronized void notePrewrite(ByteString last) {
+    private synchronized void notePrewrite(PrewriteRequest.Builder request, List<Mutation> keys) {
+        ByteString last = keys.get(keys.size() - 1).getKey();
         if (prewrittenUpTo == null || CommitBatcher.isAbove(last, prewrittenUpTo)) {
             prewrittenUpTo = last;
         }

@@ -45,6 +45,16 @@ public final class StoreCounters {
     }
 
     private final AtomicLong removedVersions = new AtomicLong();
+    private final AtomicLong versionScans = new AtomicLong();
+
+    public void beganVersionScan() {
+        versionScans.incrementAndGet();
+    }
+
+    /** How often garbage collection has scanned a Region. */
+    public long versionScans() {
+        return versionScans.get();
+    }
 
     public void removed(long versions) {
         removedVersions.addAndGet(versions);

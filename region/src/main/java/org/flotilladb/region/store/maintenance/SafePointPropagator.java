@@ -234,6 +234,7 @@ public final class SafePointPropagator {
         } else if (progress.wantsSweep(region, peer.load(), nowNs)
                 || (sweepsAt > 0 && region.getClosedSafePoint() >= sweepsAt && !progress.isSwept(region, sweepsAt))) {
             progress.sweepBegins(peer.load());
+            counters.beganVersionScan();
             VersionCollector walk = new VersionCollector(
                     work.data(), RegionData.lower(region), RegionData.upper(region), region.getClosedSafePoint());
             begin(peer, false, () -> sweep(peer, region, walk));

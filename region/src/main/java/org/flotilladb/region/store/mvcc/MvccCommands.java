@@ -42,9 +42,9 @@ public final class MvccCommands {
         private final List<KeyWrite> list = new ArrayList<>();
         private final BitSet firstVersions = new BitSet();
 
-        /** Notes that the last write is the first version of its key. */
-        public void markFirstVersion() {
-            firstVersions.set(list.size() - 1);
+        /** Notes that the writes from a position on are the first version of a key. */
+        public void markFirstVersion(int from) {
+            firstVersions.set(from, list.size());
         }
 
         /** The positions of the writes that are known to hide no older version. */

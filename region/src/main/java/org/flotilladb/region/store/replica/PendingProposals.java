@@ -81,14 +81,15 @@ public final class PendingProposals implements CommandLog {
             long startTs,
             List<LatchedKey> keys,
             RegionResponse response) {
+        Consumer<RegionResponse> answer = rows.countingFirstVersions(writes, command.answer);
         if (!skipsLog(writes.list())) {
             RegionEntry.Builder entry = RegionEntry.newBuilder().addAllWrites(writes.list());
-            propose(command.answer, entry, null, bringRows, startTs, keys, response);
+            propose(answer, entry, null, bringRows, startTs, keys, response);
             return;
         }
         rows.writeWithoutLog(writes);
         store.counters().proposed();
-        finish(new Proposal(0, 0, null, startTs, keys, response, command.answer), response);
+        finish(new Proposal(0, 0, null, startTs, keys, response, answer), response);
         // Not within this call: the responses wake other commands, which would deepen the stack.
         host.wroteWithoutLog(replica.regionId());
     }

@@ -118,6 +118,11 @@ public final class RegionLoad {
         }
     }
 
+    /** Takes applied writes out of the {@link #changes}. A load of new rows would otherwise cause scans that find nothing. */
+    void wroteFirstVersions(int count) {
+        changes -= count;
+    }
+
     /** Subtracts versions that garbage collection has removed. */
     void removed(long bytes, long keys) {
         size = size.minus(new Size(bytes, keys));

@@ -2,9 +2,11 @@ package org.flotilladb.region.store.replica;
 
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionEntry;
+import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.RegionData;
@@ -60,6 +62,17 @@ final class RowApplier {
                 || entry.getComputeChecksum()
                 || PeerSafePoint.isMove(entry)
                 || entry.hasRaiseFence();
+    }
+
+    /** Wraps the response to a proposal, because only the leader knows which of its writes make no version obsolete. */
+    Consumer<RegionResponse> countingFirstVersions(MvccCommands.Writes writes, Consumer<RegionResponse> answer) {
+        int count = writes.firstVersions().cardinality();
+        return count == 0
+                ? answer
+                : response -> {
+                    load.wroteFirstVersions(response.hasError() ? 0 : count);
+                    answer.accept(response);
+                };
     }
 
     /** Writes rows that need no log entry, and makes them visible. Their latches are held. */

@@ -162,7 +162,7 @@ final class PrewriteCommand {
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
-            Pair newest = areNew.get(i) ? null : MvccCommands.newest(data, key);
+            Pair newest = areNew.get(i) || isOwned(mutation) ? null : MvccCommands.newest(data, key);
             MvccCommands.Outcome outcome = MvccCommands.outcome(data, key, startTs, newest);
             if (outcome.committed() && !store.failPoints().hit("repeat-is-conflict")) {
                 answer.setOnePhaseCommitTs(outcome.commitTs());
@@ -186,6 +186,18 @@ final class PrewriteCommand {
             }
         }
         return true;
+    }
+
+    /** Whether no version of the key can conflict. The primary still shows whether this request is a repeated one. */
+    private boolean isOwned(Mutation mutation) {
+        for (int i = 0; i < request.getOwnedCount(); i++) {
+            if (mutation.getKey().startsWith(request.getOwned(i))) {
+                return request.getOnePhase()
+                        && mutation.getKind() == MutationKind.PUT
+                        && !mutation.getKey().equals(request.getPrimary());
+            }
+        }
+        return false;
     }
 
     /**
@@ -307,9 +319,10 @@ final class PrewriteCommand {
         hold.commitTs = commitTs;
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (Write write : remaining) {
+            int from = writes.list().size();
             MvccCommands.onePhase(data, write.mutation, startTs, commitTs, writes);
-            if (write.newest == null) {
-                writes.markFirstVersion();
+            if (write.newest == null && bringsRow(write.mutation)) {
+                writes.markFirstVersion(from);
             }
         }
         store.counters().onePhaseCommit();
