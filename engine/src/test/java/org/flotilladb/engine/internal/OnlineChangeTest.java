@@ -183,6 +183,7 @@ class OnlineChangeTest {
     @ValueSource(
             strings = {
                 "CREATE INDEX t_g ON t(g DESC, note)",
+                "CREATE INDEX t_pad ON t(g, pad)",
                 "CREATE UNIQUE INDEX IF NOT EXISTS t_u ON t(u);",
                 "ALTER TABLE t ADD COLUMN more INT DEFAULT 7 NOT NULL BEFORE g",
                 "ALTER TABLE t ADD COLUMN twice INT GENERATED ALWAYS AS (2 * u) UNIQUE",
@@ -663,13 +664,27 @@ class OnlineChangeTest {
     @ValueSource(
             strings = {
                 "ALTER TABLE t ADD COLUMN twice INT GENERATED ALWAYS AS (2 * u) UNIQUE",
-                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent"
+                "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent",
+                "CREATE INDEX t_pad ON t(g, pad)"
             })
     void nextProcessContinuesAfterACrashAtEachCommit(String statement) throws Exception {
         int crashes = runWithCrashes(statement, true);
         assertTrue(crashes >= 5, crashes + " crashes");
         onH2(statement);
         assertLikeH2("t");
+    }
+
+    @Test
+    void indexOfSeveralSortedRunsHasAllRows() throws SQLException {
+        for (int first = 1000; first < 4600; first += 900) {
+            run(
+                    other,
+                    "INSERT INTO t SELECT x, x, MOD(x, 10), 'p', REPEAT('x', 10000) FROM SYSTEM_RANGE(" + first + ", "
+                            + (first + 899) + ")");
+        }
+        run(owner, "CREATE INDEX t_pad ON t(g, pad)");
+        check(other, "SELECT COUNT(*) FROM t USE INDEX (t_pad) WHERE g >= 0", "3900");
+        assertSound();
     }
 
     @Test

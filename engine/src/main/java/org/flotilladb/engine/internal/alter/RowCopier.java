@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -57,11 +58,15 @@ final class RowCopier {
         this.changeLog = hasSource ? state.changeLog(state.sourceTable, job.id()) : null;
     }
 
-    /** Copies the rows of a batch that was read from the table. */
-    void copy(KeyTransaction transaction, KeyBatch rows) {
+    /**
+     * Copies the rows of a batch that was read from the table.
+     *
+     * @param entries receives the index entries that need not be unique
+     */
+    void copy(KeyTransaction transaction, KeyBatch rows, BiConsumer<byte[], byte[]> entries) {
         List<Row> converted = new ArrayList<>(rows.size());
         rows.forEach((key, value) -> converted.add(convert(KeyBytes.signedAt(key, sourceRows.length), value)));
-        add(transaction, converted);
+        add(transaction, converted, entries);
     }
 
     private Row convert(long number, byte[] value) {
@@ -148,6 +153,10 @@ final class RowCopier {
 
     /** Writes rows of the new definition. Throws if they violate a unique index. */
     void add(KeyTransaction transaction, List<Row> rows) {
+        add(transaction, rows, transaction::put);
+    }
+
+    private void add(KeyTransaction transaction, List<Row> rows, BiConsumer<byte[], byte[]> entries) {
         List<UniqueEntry> unique = new ArrayList<>();
         for (Row row : rows) {
             if (plan.writesRows()) {
@@ -156,7 +165,7 @@ final class RowCopier {
                 targetLobs.insertCopy(lobs, transaction, stored, checkCanceled);
                 transaction.put(target.rowKey(row.getKey()), RowCodec.encode(stored.getValueList()));
             }
-            forEachEntry(row, unique, key -> transaction.put(key, EntryIndex.entryValue(row)));
+            forEachEntry(row, unique, key -> entries.accept(key, EntryIndex.entryValue(row)));
         }
         List<byte[]> owners =
                 transaction.getAll(unique.stream().map(UniqueEntry::key).toList());

@@ -43,17 +43,68 @@ final class TableCopy {
     void copyRows() throws SQLException {
         byte[] end = batches.read(reader -> KeyBatch.presentEnd(reader, sourceRows));
         while (batches.state().phase == ChangeCheckpoint.Phase.COPY) {
-            job.progress("copying rows", batches.state().rowsDone, plan.source().estimatedRows());
-            batches.runPaced((transaction, next, maxKeys) -> {
-                KeyBatch rows = KeyBatch.ofRows(
-                        transaction, next.nextKey.length == 0 ? sourceRows : next.nextKey, end, maxKeys);
-                evaluate(transaction, next, () -> copier.copy(transaction, rows));
-                next.rowsDone += rows.size();
-                next.nextKey = rows.next();
-                if (rows.next() == null) {
-                    next.endCopy();
-                }
-            });
+            new Run(end).copy();
+        }
+    }
+
+    /**
+     * The rows between two checkpoints. For a new table this is one batch, because a second conversion may give other rows. For new
+     * indexes it has as many rows as their entries fit the memory. A run that is repeated after a crash may leave the entries of
+     * earlier values, but the change log names these.
+     */
+    private final class Run {
+        private final byte[] end;
+        private final SortedEntries entries = new SortedEntries();
+        private long rowsDone = batches.state().rowsDone;
+
+        /** The next row; null after the last one. */
+        private byte[] from = batches.state().nextKey.length == 0 ? sourceRows : batches.state().nextKey;
+
+        private KeyBatch lastRead;
+        private int lastWritten;
+
+        Run(byte[] end) {
+            this.end = end;
+        }
+
+        void copy() throws SQLException {
+            do {
+                job.progress("copying rows", rowsDone, plan.source().estimatedRows());
+                batches.runPaced(this::copyBatch);
+                rowsDone += lastRead.size();
+                from = lastRead.next();
+            } while (entries.size() > 0 && !entries.isFull() && from != null);
+            entries.sort();
+            for (int written = 0; written < entries.size(); written = lastWritten) {
+                int first = written;
+                batches.runPaced((transaction, next, maxKeys) -> {
+                    transaction.owns(next.hiddenPrefixes);
+                    lastWritten = entries.write(transaction, first, maxKeys);
+                    if (lastWritten == entries.size()) {
+                        advance(next, rowsDone, from);
+                    }
+                });
+            }
+        }
+
+        private void copyBatch(KeyTransaction transaction, ChangeCheckpoint next, int maxKeys) throws SQLException {
+            transaction.owns(next.hiddenPrefixes);
+            lastRead = KeyBatch.ofRows(transaction, from, end, maxKeys);
+            evaluate(
+                    transaction,
+                    next,
+                    () -> copier.copy(transaction, lastRead, plan.writesRows() ? transaction::put : entries::add));
+            if (entries.size() == 0) {
+                advance(next, rowsDone + lastRead.size(), lastRead.next());
+            }
+        }
+
+        private static void advance(ChangeCheckpoint next, long rowsDone, byte[] nextKey) {
+            next.rowsDone = rowsDone;
+            next.nextKey = nextKey;
+            if (nextKey == null) {
+                next.endCopy();
+            }
         }
     }
 
