@@ -44,7 +44,6 @@ public final class LegacyScript {
     /** The precision and scale that H2 1 writes for a decimal without limits. */
     private static final Pattern UNLIMITED = Pattern.compile("\\(65535, ?32767\\)");
 
-    private static final Pattern CAST_END = Pattern.compile("\\s*[()]");
     private static final int START_CHARS = 1000;
 
     private LegacyScript() {}
@@ -177,13 +176,25 @@ public final class LegacyScript {
         return corrected.append(sql, copied, sql.length()).toString();
     }
 
+    /** Whether the innermost parenthesis around a token follows CAST. Otherwise an alias follows AS. */
+    private static boolean isInCast(String code, List<Token> tokens, int index) {
+        int open = tokens.get(index).start();
+        for (int depth = 1; depth > 0 && open > 0; ) {
+            char c = code.charAt(--open);
+            depth += c == ')' ? 1 : c == '(' ? -1 : 0;
+        }
+        int before = index;
+        while (before > 0 && tokens.get(before).start() >= open) {
+            before--;
+        }
+        return tokens.get(before).is("CAST");
+    }
+
     /** Before 1.4.200 names have no quotes, so NUMBER may also be a column. */
     private static boolean isType(String code, List<Token> tokens, int index) {
         Token before = tokens.get(index - 1);
         if (before.is("AS")) {
-            int end = tokens.get(index).start() + tokens.get(index).text().length();
-            return CAST_END.matcher(code).region(end, code.length()).lookingAt()
-                    || SqlTokens.begins(tokens, "CREATE", "DOMAIN");
+            return isInCast(code, tokens, index - 1) || SqlTokens.begins(tokens, "CREATE", "DOMAIN");
         }
         // A column definition begins after a comma or a parenthesis, with the name and then the type.
         int mark = before.start() - 1;

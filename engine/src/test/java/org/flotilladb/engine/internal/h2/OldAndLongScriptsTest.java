@@ -15,13 +15,13 @@ class OldAndLongScriptsTest {
     void onlyTypesWithoutLimitsBecomeDecfloat() throws Exception {
         String script = """
                 CREATE TABLE T(NUMBER DECIMAL, A INT, DEC NUMBER NOT NULL, B DECIMAL(65535, 32767), C DECIMAL(5), D VARCHAR DEFAULT 'a DECIMAL');
-                CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS NUMERIC) FROM T""";
+                CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS NUMERIC), (SELECT A AS YEAR), CAST((A) AS YEAR) FROM T""";
         List<String> corrected = new ArrayList<>();
         LegacyScript.correct(
                 new ScriptStatements(new StringReader(script))::next, true, (sql, hasRows) -> corrected.add(sql));
         assertEquals("""
                 CREATE TABLE T(NUMBER DECFLOAT, A INT, DEC DECFLOAT NOT NULL, B DECFLOAT, C DECIMAL(5), D VARCHAR DEFAULT 'a DECIMAL');
-                CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS DECFLOAT) FROM T""", String.join(";", corrected));
+                CREATE FORCE VIEW V AS SELECT A, NUMBER, A AS NUMBER, CAST(A AS DECFLOAT), (SELECT A AS YEAR), CAST((A) AS SMALLINT) FROM T""", String.join(";", corrected));
     }
 
     @Test
