@@ -59,10 +59,6 @@ final class InProcessClients implements AutoCloseable {
                 () -> {});
     }
 
-    LocalTransport transport() {
-        return transport;
-    }
-
     ThreadScheduler scheduler() {
         return scheduler;
     }

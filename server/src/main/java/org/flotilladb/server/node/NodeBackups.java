@@ -3,7 +3,6 @@ package org.flotilladb.server.node;
 import java.util.List;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.factory.StoredBackups;
-import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.common.ClientSettings;
 
 /**
@@ -11,42 +10,19 @@ import org.flotilladb.region.client.common.ClientSettings;
  * without a message. Safe for use by many threads.
  */
 final class NodeBackups implements AutoCloseable {
-    private final ServerNode node;
-    private final String address;
-    private final List<String> peers;
+    private final NodeKeySpace keySpace;
     private final BackupSchedules schedules;
-    private InProcessClients clients;
-    private KeySpace keySpace;
-    private boolean closed;
 
     /** @param address of the node */
     NodeBackups(ServerNode node, String address, List<String> peers) {
-        this.node = node;
-        this.address = address;
-        this.peers = peers;
-        this.schedules = StoredBackups.followSchedules(this::keySpaceIfLeader);
-    }
-
-    private synchronized KeySpace keySpaceIfLeader() {
-        if (closed || node.local().tryTimestamp() < 0) {
-            return null;
-        }
-        if (keySpace == null) {
-            clients = new InProcessClients(node, address);
-            keySpace = clients.keySpace(
-                    clients.connect(peers, ClientSettings.of(peers).operationTimeoutMs()), () -> null);
-        }
-        return keySpace;
+        keySpace =
+                new NodeKeySpace(node, address, peers, ClientSettings.of(peers).operationTimeoutMs());
+        schedules = StoredBackups.followSchedules(() -> node.local().tryTimestamp() < 0 ? null : keySpace.get());
     }
 
     @Override
     public void close() {
         schedules.close();
-        synchronized (this) {
-            closed = true;
-            if (clients != null) {
-                clients.close();
-            }
-        }
+        keySpace.close();
     }
 }

@@ -266,7 +266,7 @@ public final class ServerNode implements AutoCloseable {
             }
             departure = new NodeDeparture(store, missing, options.ephemeral());
             probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
-            probes.started(store, departure, keep(new LoginKeySpace(this, own, peers)));
+            probes.started(store, departure, keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS)));
             keep(new NodeBackups(this, own, peers));
             started = true;
         } catch (BindException e) {
@@ -450,7 +450,7 @@ public final class ServerNode implements AutoCloseable {
             return null;
         }
         return new ClientAuthenticator(
-                keep(new LoginKeySpace(this, own, peers)),
+                keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS)),
                 security.initialPassword(),
                 new SystemClock(),
                 keep(new ThreadScheduler("flotilla-login", 1)));

@@ -2,44 +2,45 @@ package org.flotilladb.server.node;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 
-/** The key space from which a node reads the users at a login. It is opened by the first login. Safe for use by many threads. */
-final class LoginKeySpace implements Supplier<KeySpace>, AutoCloseable {
+/** A key space for the work of a node itself. Its first use opens it. Safe for use by many threads. */
+final class NodeKeySpace implements Supplier<KeySpace>, AutoCloseable {
     /** Shorter than the time that a client waits for its handshake. */
-    private static final long TIMEOUT_MS = 2000;
+    static final long LOGIN_TIMEOUT_MS = 2000;
 
     private final ServerNode node;
     private final String address;
     private final List<String> peers;
+    private final long timeoutMs;
+    private boolean closed;
     private InProcessClients clients;
     private KeySpace keySpace;
 
     /** @param address of the node */
-    LoginKeySpace(ServerNode node, String address, List<String> peers) {
+    NodeKeySpace(ServerNode node, String address, List<String> peers, long timeoutMs) {
         this.node = node;
         this.address = address;
         this.peers = peers;
+        this.timeoutMs = timeoutMs;
     }
 
     @Override
     public synchronized KeySpace get() {
         if (keySpace == null) {
+            if (closed) {
+                throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "The node has stopped.");
+            }
             clients = new InProcessClients(node, address);
-            keySpace = new RegionKeySpace(
-                    clients.connect(peers, TIMEOUT_MS),
-                    RegionKeySpace.Location.CLUSTER,
-                    List::of,
-                    () -> null,
-                    () -> null,
-                    () -> {});
+            keySpace = clients.keySpace(clients.connect(peers, timeoutMs), () -> null);
         }
         return keySpace;
     }
 
     @Override
     public synchronized void close() {
+        closed = true;
         if (clients != null) {
             clients.close();
         }
