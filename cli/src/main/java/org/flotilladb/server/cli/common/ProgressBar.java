@@ -50,6 +50,22 @@ public final class ProgressBar implements BackupListener, AutoCloseable {
         update(newPhase, doneRows, totalRows, hasShare -> Progress.counted(doneRows, "row", "rows"));
     }
 
+    /** Shows the progress of the statements that some work runs on this thread, such as CREATE INDEX. */
+    public <E extends Exception> void following(Statements<E> work) throws E {
+        Progress.listen(text -> update(text, 0, 0, hasShare -> ""));
+        try {
+            work.run();
+        } finally {
+            Progress.listen(null);
+            close();
+        }
+    }
+
+    /** Work that runs SQL statements. */
+    public interface Statements<E extends Exception> {
+        void run() throws E;
+    }
+
     /** @param amount describes what is done. Its argument says whether the line also has a percentage */
     private void update(String newPhase, long done, long total, Function<Boolean, String> amount) {
         long nowNs = nanoTime.getAsLong();
@@ -71,7 +87,7 @@ public final class ProgressBar implements BackupListener, AutoCloseable {
 
     private String line(long done, long total, Function<Boolean, String> amount, long elapsedNs) {
         if (total == 0 || done > total) {
-            return phase + "  " + amount.apply(false);
+            return (phase + "  " + amount.apply(false)).strip();
         }
         double share = (double) done / total;
         int filled = (int) (share * BAR_WIDTH);

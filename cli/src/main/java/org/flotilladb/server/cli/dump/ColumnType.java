@@ -3,9 +3,15 @@ package org.flotilladb.server.cli.dump;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -13,29 +19,25 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
+import org.flotilladb.server.cli.transfer.types.DateTimeText;
+import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
 /**
  * A type of the target database, and the conversion of a dump's literals to it. Immutable.
  *
  * @param conversion returns the JDBC parameter for a literal, or null if the type cannot hold the literal
  */
-record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, Object> conversion) {
+record ColumnType(String sql, Family family, Form form, BiFunction<DumpValue, DumpDialect, Object> conversion) {
     /** Longer values become large objects, because a row has at most 16 MiB. */
     static final int MAX_INLINE_LENGTH = 1 << 20;
 
     private static final int MAX_NUMBER_CHARS = 100_000;
     private static final int SHORT_DIGITS = 38;
     private static final long MAX_EXACT_DOUBLE = 1L << 53;
-    private static final String CLOCK = "((?:[01]?\\d|2[0-3]):[0-5]\\d)(:[0-5]\\d(?:\\.\\d{1,9})?)?";
-    private static final String OFFSET = " ?(Z|[-+]\\d\\d(?::?\\d\\d(?::\\d\\d)?)?)?";
-    private static final Pattern TIME_OF_DAY = Pattern.compile(CLOCK + OFFSET);
-    private static final Pattern DATE_TIME =
-            Pattern.compile("(\\d{4,7})[-/](\\d\\d?)[-/](\\d\\d?)(?:[ T]" + CLOCK + OFFSET + ")?( BC)?");
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){3}-?\\p{XDigit}{12}");
 
     static final ColumnType TINYINT = integer("TINYINT", Byte.MAX_VALUE);
@@ -45,15 +47,18 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
     static final ColumnType REAL = new ColumnType("REAL", Family.OTHER, ColumnType::toDouble);
     static final ColumnType DOUBLE = new ColumnType("DOUBLE PRECISION", Family.OTHER, ColumnType::toDouble);
     static final ColumnType DECFLOAT = new ColumnType(
-            "DECFLOAT", Family.OTHER, (value, dialect) -> isSpecial(value) ? value.text() : toDecimal(value, dialect));
+            "DECFLOAT",
+            Family.OTHER,
+            Form.DECIMAL,
+            (value, dialect) -> isSpecial(value) ? value.text() : toDecimal(value, dialect));
     /** H2 computes a quotient with all digits of its type, and a plain DECFLOAT has 100,000. */
     static final ColumnType SHORT_DECFLOAT =
-            new ColumnType("DECFLOAT(" + SHORT_DIGITS + ")", Family.OTHER, (value, dialect) -> {
+            new ColumnType("DECFLOAT(" + SHORT_DIGITS + ")", Family.OTHER, Form.DECIMAL, (value, dialect) -> {
                 Object number = DECFLOAT.convert(value, dialect);
                 return number instanceof BigDecimal decimal && decimal.precision() > SHORT_DIGITS ? null : number;
             });
 
-    static final ColumnType BOOLEAN = new ColumnType("BOOLEAN", Family.OTHER, (value, dialect) -> toBoolean(value));
+    static final ColumnType BOOLEAN = ofText("BOOLEAN", ValueConverter::truthOf);
     static final ColumnType VARCHAR = text("VARCHAR", MAX_INLINE_LENGTH);
     static final ColumnType IGNORECASE = text("VARCHAR_IGNORECASE", MAX_INLINE_LENGTH);
     static final ColumnType CLOB = text("CLOB", Integer.MAX_VALUE);
@@ -62,7 +67,8 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
     static final ColumnType DATE = dateTime("DATE", false, false);
     static final ColumnType UUID =
             ofText("UUID", text -> UUID_TEXT.matcher(text).matches() ? text : null);
-    static final ColumnType MONEY = ofText("NUMERIC(19, 2)", PostgresText::money);
+    static final ColumnType MONEY =
+            ofText("NUMERIC(19, 2)", PostgresText::money).with(Form.FIXED_POINT);
     static final ColumnType INTERVAL = ofText("INTERVAL DAY(18) TO SECOND(6)", PostgresText::interval);
     /** H2 parses bytes as a JSON text. It would convert characters to a JSON string. */
     static final ColumnType JSON = new ColumnType("JSON", Family.JSON, (value, dialect) -> {
@@ -82,6 +88,28 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
         JSON,
         /** Any other type. */
         OTHER
+    }
+
+    /** What makes an operation of H2 differ within a family. */
+    enum Form {
+        /** Nothing. */
+        PLAIN,
+        /** A text that blanks fill to its length. */
+        PADDED,
+        /** An enumeration, which sorts by position. */
+        LABELS,
+        /** A decimal with a known scale. */
+        FIXED_POINT,
+        /** Any other decimal. */
+        DECIMAL
+    }
+
+    ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, Object> conversion) {
+        this(sql, family, Form.PLAIN, conversion);
+    }
+
+    ColumnType with(Form other) {
+        return new ColumnType(sql, family, other, conversion);
     }
 
     Object convert(DumpValue literal, DumpDialect dialect) {
@@ -110,6 +138,12 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
         }
         if (value instanceof Object[] array) {
             return Arrays.stream(array).map(ColumnType::toSql).collect(Collectors.joining(", ", "ARRAY[", "]"));
+        }
+        if (value instanceof Temporal moment) {
+            DateTimeFormatter format = !moment.isSupported(ChronoField.YEAR)
+                    ? DateTimeFormatter.ISO_TIME
+                    : moment instanceof LocalDate ? DateTimeFormatter.ISO_DATE : DateTimeFormatter.ISO_DATE_TIME;
+            return toSql(format.format(moment));
         }
         if (value instanceof Duration duration) {
             BigDecimal seconds =
@@ -183,6 +217,7 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
         return new ColumnType(
                 "NUMERIC(" + precision + ", " + scale + ")",
                 scale == 0 ? Family.INTEGER : Family.OTHER,
+                Form.FIXED_POINT,
                 (value, dialect) -> {
                     BigDecimal number = toDecimal(value, dialect);
                     if (number == null || number.signum() == 0) {
@@ -193,17 +228,6 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
                             && number.stripTrailingZeros().scale() > scale;
                     return rounded || (long) number.precision() - number.scale() > precision - scale ? null : number;
                 });
-    }
-
-    private static Boolean toBoolean(DumpValue value) {
-        if (value.text() == null || value.text().length() > "false".length()) {
-            return null;
-        }
-        return switch (value.text().toLowerCase(Locale.ROOT)) {
-            case "t", "true", "1", "yes", "on", "y" -> true;
-            case "f", "false", "0", "no", "off", "n" -> false;
-            default -> null;
-        };
     }
 
     /** MySQL's BIT. mysqldump writes its values as binary strings. */
@@ -258,6 +282,7 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
         return new ColumnType(
                 labels.stream().map(ColumnType::toSql).collect(Collectors.joining(", ", "ENUM(", ")")),
                 Family.TEXT,
+                Form.LABELS,
                 (value, dialect) -> {
                     if (dialect == DumpDialect.MYSQL && value.kind() == DumpValue.Kind.NUMBER) {
                         // MySQL takes a number as the position of a label, also if the labels are numbers.
@@ -272,8 +297,8 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
 
     static ColumnType time(int digits, boolean zoned) {
         return ofText("TIME(" + digits + ")" + (zoned ? " WITH TIME ZONE" : ""), text -> {
-            Matcher parts = TIME_OF_DAY.matcher(text);
-            return parts.matches() && (zoned || parts.group(3) == null) ? clock(parts, 1) : null;
+            Temporal time = DateTimeText.parseStored(text);
+            return time instanceof LocalTime || (zoned && time instanceof OffsetTime) ? time : null;
         });
     }
 
@@ -287,32 +312,19 @@ record ColumnType(String sql, Family family, BiFunction<DumpValue, DumpDialect, 
                 String date = value.text().startsWith("-") ? "-999999999-01-01" : "999999999-12-31";
                 return date + (timed ? " 00:00:00" : "") + (zoned ? "+00" : "");
             }
-            Matcher parts = DATE_TIME.matcher(value.text() == null ? "" : value.text());
-            if (!parts.matches() || (!timed && parts.group(4) != null) || (!zoned && parts.group(6) != null)) {
-                return null;
+            Temporal moment = value.text() == null ? null : DateTimeText.parseStored(value.text());
+            if (moment instanceof LocalDate date) {
+                return timed ? date.atStartOfDay() : date;
             }
-            int year = Integer.parseInt(parts.group(1));
-            try {
-                LocalDate date = LocalDate.of(
-                        parts.group(7) == null ? year : 1 - year,
-                        Integer.parseInt(parts.group(2)),
-                        Integer.parseInt(parts.group(3)));
-                return parts.group(4) == null ? date.toString() : date + " " + clock(parts, 4);
-            } catch (DateTimeException e) {
-                return null;
-            }
+            return (timed && moment instanceof LocalDateTime) || (zoned && moment instanceof OffsetDateTime)
+                    ? moment
+                    : null;
         });
     }
 
     static boolean isInfinity(DumpValue value, DumpDialect dialect) {
         return dialect == DumpDialect.POSTGRESQL
                 && ("infinity".equals(value.text()) || "-infinity".equals(value.text()));
-    }
-
-    private static String clock(Matcher parts, int first) {
-        String seconds = parts.group(first + 1);
-        String offset = parts.group(first + 2);
-        return parts.group(first) + (seconds == null ? ":00" : seconds) + (offset == null ? "" : offset);
     }
 
     ColumnType array() {

@@ -73,8 +73,7 @@ public final class DumpLoader {
             state = "The load is incomplete. Drop its tables, or use a new database, before you load the dump again.";
             writer.beforeRows();
             if (loadRowsAsJob()) {
-                bar.close();
-                writer.afterRows();
+                bar.following(writer::afterRows);
                 schema.report.print(source.name(), schema.storedTables(), err);
                 return true;
             }
@@ -231,7 +230,7 @@ public final class DumpLoader {
         schema.target.require("ALTER TABLE " + table.name.sql() + " SET REFERENTIAL_INTEGRITY " + setting, table.line);
     }
 
-    private void useTimeZone(String zone, RowInserter inserter, long line) throws IOException {
+    private void useTimeZone(String zone, RowInserter inserter, long line) throws SQLException {
         if (!zone.equals(timeZone)) {
             inserter.flush();
             timeZone = zone;
@@ -240,7 +239,8 @@ public final class DumpLoader {
         }
     }
 
-    private void insertRows(DumpStatement statement, DumpReader reader, RowInserter inserter) throws IOException {
+    private void insertRows(DumpStatement statement, DumpReader reader, RowInserter inserter)
+            throws IOException, SQLException {
         InsertTarget target = InsertTarget.of(statement, schema);
         DumpTable table = schema.tables.get(target.name());
         if (table == null || table.statementNumber > statement.number()) {
@@ -262,7 +262,7 @@ public final class DumpLoader {
     }
 
     /** Runs a statement that a person has added to the dump. Returns false if it is a query and has failed. */
-    private boolean run(DumpStatement statement, RowInserter inserter) throws IOException {
+    private boolean run(DumpStatement statement, RowInserter inserter) throws SQLException {
         long line = statement.line();
         inserter.flush();
         TokenCursor in = statement.cursor();

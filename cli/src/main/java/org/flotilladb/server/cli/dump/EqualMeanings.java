@@ -45,8 +45,6 @@ final class EqualMeanings {
             "EPOCH",
             "EPOCH");
 
-    private static final Pattern PLAIN_TYPE = Pattern.compile("DATE|UUID|NUMERIC\\(\\d+, \\d+\\)");
-
     private EqualMeanings() {}
 
     private static Set<String> words(String text) {
@@ -74,16 +72,14 @@ final class EqualMeanings {
         return FIELDS.contains(name) ? name : dialect == DumpDialect.POSTGRESQL ? POSTGRES_FIELDS.get(name) : null;
     }
 
-    static boolean isPadded(ColumnType type) {
-        return type.sql().startsWith("CHARACTER(");
-    }
-
     /** Whether a value of this type becomes the same text. For example, H2 writes 10 as 1E+1, and true as TRUE. */
     static boolean hasSameText(ColumnType type, DumpDialect dialect) {
-        return (type.family() == ColumnType.Family.TEXT && !isPadded(type))
+        return (type.family() == ColumnType.Family.TEXT && type.form() != ColumnType.Form.PADDED)
                 || type.family() == ColumnType.Family.INTEGER
                 // SQLite keeps the text of a date, and no trailing zeros.
                 || (dialect != DumpDialect.SQLITE
-                        && PLAIN_TYPE.matcher(type.sql()).matches());
+                        && (type.equals(ColumnType.DATE)
+                                || type.equals(ColumnType.UUID)
+                                || type.form() == ColumnType.Form.FIXED_POINT));
     }
 }

@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.TypeTranslator.SourceType;
@@ -36,36 +35,6 @@ final class ExpressionTranslator {
 
     private static final Set<String> AFTER_SORT_KEY =
             Set.of(",", "LIMIT", "OFFSET", "FETCH", "FOR", "ROWS", "RANGE", "GROUPS");
-    private static final Set<String> BETWEEN_EXPRESSIONS =
-            Set.of(",", "SELECT", "FROM", "WHERE", "ON", "AND", "OR", "GROUP", "HAVING", "ORDER", "UNION");
-    /** Their results are no plain texts or integers, whatever their operands are. */
-    private static final Set<String> OTHER_RESULTS = Set.of(
-            "/",
-            "=",
-            "<",
-            ">",
-            "<=",
-            ">=",
-            "<>",
-            "IS",
-            "TRUE",
-            "FALSE",
-            "AVG",
-            "SQRT",
-            "POWER",
-            "EXP",
-            "LN",
-            "LOG",
-            "RANDOM",
-            "RAND",
-            "NOW",
-            "CURRENT_TIMESTAMP",
-            "NUMERIC",
-            "DOUBLE",
-            "REAL",
-            "BOOLEAN",
-            "EPOCH");
-
     private static final Set<String> PATTERN_OPERATORS = Set.of("~", "~*", "!~", "!~*");
     private static final Set<String> JOINING_FUNCTIONS = Set.of("CONCAT", "CONCAT_WS", "GROUP_CONCAT");
     private static final Set<String> SYMBOLS =
@@ -82,17 +51,15 @@ final class ExpressionTranslator {
     private final DumpDialect dialect;
     private final String scope;
     private final String valueColumn;
-    /** The tables whose columns the names may mean. */
-    private final Collection<DumpTable> tables;
+    private final ExpressionDoubts doubts;
 
     private int depth;
-    private String doubt;
 
     /** @param doubt why the result may differ from that of the dialect, or null */
     record Translation(String sql, String doubt) {}
 
     private ExpressionTranslator(DumpSchema schema, String scope, String valueColumn, Collection<DumpTable> tables) {
-        this.tables = tables;
+        this.doubts = new ExpressionDoubts(schema, valueColumn, tables);
         this.schema = schema;
         this.scope = scope;
         this.valueColumn = valueColumn;
@@ -106,18 +73,18 @@ final class ExpressionTranslator {
     static Translation translate(
             List<DumpToken> tokens, DumpSchema schema, String scope, String valueColumn, Collection<DumpTable> tables) {
         ExpressionTranslator translator = new ExpressionTranslator(schema, scope, valueColumn, tables);
-        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubt);
+        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubts.first());
     }
 
     /** Like {@link #translate}, for the value of a column. */
     static Translation translateValue(List<DumpToken> tokens, DumpSchema schema, DumpTable table, DumpColumn column) {
         ExpressionTranslator translator = new ExpressionTranslator(schema, table.name.schema(), null, List.of(table));
         if (column.type().family() == ColumnType.Family.INTEGER) {
-            translator.checkOperands(OperandRule.TO_INTEGER, tokens);
+            translator.doubts.checkOperands(OperandRule.TO_INTEGER, tokens);
         } else if (column.type().family() == ColumnType.Family.TEXT && tokens.size() == 1) {
-            translator.checkText(tokens);
+            translator.doubts.checkText(tokens);
         }
-        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubt);
+        return new Translation(translator.all(new TokenCursor(tokens, 0)), translator.doubts.first());
     }
 
     /** Translates a statement or a value that runs during the load. The report receives a doubt. */
@@ -129,78 +96,11 @@ final class ExpressionTranslator {
         return result.sql;
     }
 
-    private void doubt(String construct) {
-        doubt = doubt != null ? doubt : construct + " may have another result in Flotilla";
-    }
-
-    /** The tokens are an operand that becomes text. */
-    private void checkText(List<DumpToken> operand) {
-        for (int i = 0; i < operand.size(); i++) {
-            DumpToken token = operand.get(i);
-            // The condition of a CASE is not its result.
-            while (token.is("WHEN")
-                    && i + 1 < operand.size()
-                    && !operand.get(i + 1).is("THEN")) {
-                i++;
-            }
-            List<DumpColumn> columns = columns(token);
-            if (columns.stream().anyMatch(column -> !EqualMeanings.hasSameText(column.type(), dialect))) {
-                doubt("the conversion of " + columns.get(0).name + " to text");
-            } else if (columns.isEmpty() && token.isIn(OTHER_RESULTS)) {
-                doubt("the conversion of a computed value to text");
-            }
-        }
-    }
-
-    /** Returns the columns that a token may mean. */
-    private List<DumpColumn> columns(DumpToken token) {
-        if (!token.isName()) {
-            return List.of();
-        }
-        String name = valueColumn != null && token.is("VALUE") ? valueColumn : schema.name(token);
-        return tables.stream()
-                .map(table -> table.columns.get(name))
-                .filter(Objects::nonNull)
-                .toList();
-    }
-
-    /** Checks the operations of one expression, but not those within its parentheses. */
-    private void checkOperations(List<DumpToken> expression) {
-        boolean hasInterval = expression.stream().anyMatch(token -> token.is("INTERVAL"));
-        boolean hasSum = false;
-        for (TokenCursor in = new TokenCursor(expression, 0); !in.atEnd(); in.skip()) {
-            String operation = in.peek().keyword();
-            hasSum |= operation.equals("SUM");
-            if (operation.equals("||")) {
-                checkText(expression);
-            } else if (dialect == SQLITE && hasSum && operation.equals("/")) {
-                // In H2 the sum of BIGINT is a decimal, whose quotient keeps its fraction.
-                doubt("the division of a sum");
-            } else if (!hasInterval) {
-                checkOperands(operation, expression);
-            }
-        }
-    }
-
-    private void checkOperands(String operation, List<DumpToken> operands) {
-        for (OperandRule rule : OperandRule.ALL) {
-            if (rule.dialects().contains(dialect) && rule.operations().contains(operation)) {
-                operands.stream()
-                        .flatMap(token -> columns(token).stream())
-                        .filter(rule.differsFor())
-                        .findFirst()
-                        .ifPresent(column -> doubt(operation + " of " + column.name));
-            }
-        }
-    }
-
     private String all(TokenCursor in) {
         if (++depth > MAX_DEPTH) {
             throw new DumpException(in.line(), "an expression has more than " + MAX_DEPTH + " levels");
         }
-        for (TokenCursor parts = new TokenCursor(in.rest(), in.line()); !parts.atEnd(); ) {
-            checkOperations(parts.until(BETWEEN_EXPRESSIONS));
-        }
+        doubts.checkOperations(in.rest());
         StringBuilder sql = new StringBuilder();
         while (!in.atEnd()) {
             boolean tight = sql.isEmpty()
@@ -236,7 +136,7 @@ final class ExpressionTranslator {
         }
         if (in.at("AT", "TIME", "ZONE")) {
             // PostgreSQL also changes whether the value has a zone.
-            doubt("AT TIME ZONE");
+            doubts.add("AT TIME ZONE");
         }
         if (in.at("::")) {
             List<DumpToken> operand = in.lastOperand();
@@ -265,7 +165,7 @@ final class ExpressionTranslator {
 
     private boolean isDateColumn(List<DumpToken> path) {
         boolean isName = path.size() == 1 || (path.size() == 3 && path.get(1).is("."));
-        List<DumpColumn> columns = isName ? columns(path.get(path.size() - 1)) : List.of();
+        List<DumpColumn> columns = isName ? doubts.columns(path.get(path.size() - 1)) : List.of();
         return !columns.isEmpty()
                 && columns.stream().allMatch(column -> column.type().equals(ColumnType.DATE));
     }
@@ -291,9 +191,9 @@ final class ExpressionTranslator {
             throw new DumpException(line, "Flotilla has no type " + type.name());
         }
         if (type.candidates().get(0).family() == ColumnType.Family.TEXT) {
-            checkText(operand);
+            doubts.checkText(operand);
         } else if (type.candidates().get(0).family() == ColumnType.Family.INTEGER && dialect != SQLITE) {
-            checkOperands(OperandRule.TO_INTEGER, operand);
+            doubts.checkOperands(OperandRule.TO_INTEGER, operand);
         }
         return type.candidates().get(0);
     }
@@ -354,7 +254,7 @@ final class ExpressionTranslator {
                 ? PostgresPattern.toJava(in.peek().text())
                 : null;
         if (pattern == null) {
-            doubt("the regular expression");
+            doubts.add("the regular expression");
             return "";
         }
         in.next();
@@ -394,7 +294,7 @@ final class ExpressionTranslator {
             return SqlNames.quoted(schema.name(token));
         }
         if (token.is("REGEXP") || token.is("RLIKE") || token.is("GLOB")) {
-            doubt(token.keyword());
+            doubts.add(token.keyword());
         }
         if (in.at("(") && !token.isIn(EqualMeanings.SYNTAX) && !in.peek(-2).is("INTO")) {
             return function(token, in);
@@ -464,7 +364,7 @@ final class ExpressionTranslator {
                 String field = group.name().text().replaceAll("\\W", "");
                 String equal = EqualMeanings.field(field.toUpperCase(Locale.ROOT), dialect);
                 if (equal == null && !field.equalsIgnoreCase("DOW")) {
-                    doubt("EXTRACT of " + field);
+                    doubts.add("EXTRACT of " + field);
                 }
                 // PostgreSQL counts Sunday as 0, and H2 as 1.
                 return field.equalsIgnoreCase("DOW")
@@ -474,7 +374,7 @@ final class ExpressionTranslator {
             default -> {
                 List<String> arguments = new ArrayList<>();
                 if (JOINING_FUNCTIONS.contains(name)) {
-                    checkText(group.rest());
+                    doubts.checkText(group.rest());
                 }
                 new TokenCursor(group.until(Set.of("ORDER")), group.line())
                         .items()
@@ -484,7 +384,7 @@ final class ExpressionTranslator {
                 // A list of columns follows the name of a common table expression.
                 boolean isColumnList = in.at("AS", "(");
                 if (known == null && !isColumnList && !EqualMeanings.isFunction(name, arguments, dialect)) {
-                    doubt("the function " + token.text());
+                    doubts.add("the function " + token.text());
                 }
                 String written = name.matches("\\w+") ? name : SqlNames.quoted(name);
                 if (dialect == POSTGRESQL && name.equals("REGEXP_REPLACE")) {
@@ -514,7 +414,7 @@ final class ExpressionTranslator {
                 if (first.equalsIgnoreCase("'utc'") && arguments.get(1).equals("CURRENT_TIMESTAMP")) {
                     yield UTC_TIMESTAMP;
                 }
-                doubt("the function timezone");
+                doubts.add("the function timezone");
                 yield "(" + arguments.get(1) + " AT TIME ZONE " + first.replace("'utc'", "'UTC'") + ")";
             }
             case "JSON_VALID/1" -> "(" + first + " IS NULL OR " + first + " IS JSON)";
@@ -534,7 +434,7 @@ final class ExpressionTranslator {
                 boolean now = first.equalsIgnoreCase("'now'");
                 String value = now ? NOW_IN_UTC : first;
                 if (!now && dialect == SQLITE) {
-                    doubt("the function " + name.toLowerCase(Locale.ROOT));
+                    doubts.add("the function " + name.toLowerCase(Locale.ROOT));
                 }
                 yield "CAST(" + value + " AS " + (name.equals("DATE") ? "DATE" : "TIMESTAMP(0)") + ")";
             }

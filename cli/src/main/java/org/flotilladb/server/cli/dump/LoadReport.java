@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 
-/** Collects what a load has left out or changed, and prints it. Used by one thread. */
+/** Collects what a load has left out or changed, and prints it. The thread that commits rows may also add entries. */
 final class LoadReport {
     private static final int MAX_ENTRIES = 10_000;
     private static final int MAX_REASON_CHARS = 140;
@@ -38,7 +38,7 @@ final class LoadReport {
             this.title = title;
         }
 
-        void add(long line, String text) {
+        synchronized void add(long line, String text) {
             if (entries.size() == MAX_ENTRIES && !entries.containsKey(text)) {
                 unlistedCount++;
                 return;

@@ -7,6 +7,7 @@ import static org.flotilladb.server.cli.dump.syntax.DumpDialect.SQLITE;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.flotilladb.server.cli.dump.ColumnType.Form;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 
 /**
@@ -27,13 +28,13 @@ record OperandRule(Set<DumpDialect> dialects, Set<String> operations, Predicate<
             new OperandRule(
                     Set.of(POSTGRESQL),
                     Set.of("LENGTH", "CHAR_LENGTH", "~~", "!~~", "~~*", "!~~*", "LIKE", "~", "~*"),
-                    column -> EqualMeanings.isPadded(column.type())),
+                    column -> column.type().form() == Form.PADDED),
             // The difference of two dates is an interval in H2. MySQL and SQLite compute with their digits.
             new OperandRule(
                     Set.of(POSTGRESQL), Set.of("-"), column -> column.type().equals(ColumnType.DATE)),
             new OperandRule(Set.of(MYSQL, SQLITE), Set.of("-", "+"), OperandRule::isDate),
             // They compare texts.
-            new OperandRule(Set.of(MYSQL), ORDER, column -> column.type().sql().startsWith("ENUM(")),
+            new OperandRule(Set.of(MYSQL), ORDER, column -> column.type().form() == Form.LABELS),
             new OperandRule(
                     Set.of(SQLITE),
                     ORDER,
@@ -50,7 +51,9 @@ record OperandRule(Set<DumpDialect> dialects, Set<String> operations, Predicate<
     }
 
     private static boolean hasFraction(DumpColumn column) {
-        return isFloat(column) || column.type().sql().matches("(NUMERIC|DECFLOAT).*");
+        return isFloat(column)
+                || column.type().form() == Form.FIXED_POINT
+                || column.type().form() == Form.DECIMAL;
     }
 
     private static boolean isDate(DumpColumn column) {

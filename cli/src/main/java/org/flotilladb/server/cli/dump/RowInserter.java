@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.dump;
 
-import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -8,8 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.JobInserts.Insert;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -17,11 +16,10 @@ import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
-import org.flotilladb.server.cli.transfer.load.BackgroundTask;
 import org.flotilladb.server.cli.transfer.load.ImportJob;
 import org.flotilladb.server.cli.transfer.table.TableName;
 
-/** Collects the rows of a dump in batches. A second thread commits one batch while the next one is read. Used by one thread. */
+/** Converts the rows of a dump, and passes them to a {@link BatchWriter}. Used by one thread. */
 final class RowInserter implements AutoCloseable {
     private static final String DUPLICATE_KEY = "23505";
 
@@ -30,16 +28,15 @@ final class RowInserter implements AutoCloseable {
     /** Null if the target is a database of plain H2. */
     private final ImportJob job;
 
-    private final Map<DumpTable, Integer> maxRows = new HashMap<>();
+    private final Map<DumpTable, Integer> keysPerRow = new HashMap<>();
     /** The tables whose identity columns have been moved past their rows since the last explicit value. */
     private final Set<DumpTable> advanced = new HashSet<>();
 
-    private Batch batch;
-    private long sizeBytes;
-    private Batch sent;
-    private BackgroundTask<List<RefusedRow>> commit;
+    private final BatchWriter<Row> batches = new BatchWriter<>(1, this::commit);
+    private RowShape shape;
 
-    private record Batch(RowShape shape, List<Object[]> rows, List<Long> lines) {}
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Row(RowShape shape, Object[] parameters, long line) {}
 
     /**
      * How one statement of the dump inserts its rows.
@@ -62,7 +59,7 @@ final class RowInserter implements AutoCloseable {
     }
 
     void add(DumpTable table, Rules rules, List<DumpColumn> columns, List<DumpValue> row, long line)
-            throws IOException {
+            throws SQLException {
         RowShape next = new RowShape(table, rules, new ArrayList<>(row.size()), new ArrayList<>(row.size()));
         List<Object> parameters = new ArrayList<>(row.size());
         boolean hasIdentity = false;
@@ -89,32 +86,24 @@ final class RowInserter implements AutoCloseable {
         } else {
             advance(table);
         }
-        if (batch != null && !next.equals(batch.shape)) {
-            send();
+        if (!next.equals(shape)) {
+            batches.endBatch();
+            shape = next;
         }
-        if (batch == null) {
-            batch = new Batch(next, new ArrayList<>(), new ArrayList<>());
-        }
-        batch.rows.add(parameters.toArray());
-        batch.lines.add(line);
-        sizeBytes += rowBytes;
-        if (batch.rows.size() >= maxRows(table) || sizeBytes >= ImportJob.MAX_BATCH_BYTES) {
-            send();
-        }
+        batches.add(new Row(shape, parameters.toArray(), line), keysPerRow(table), rowBytes);
     }
 
-    private int maxRows(DumpTable table) throws IOException {
-        if (!maxRows.containsKey(table)) {
-            awaitCommit();
+    private int keysPerRow(DumpTable table) throws SQLException {
+        if (!keysPerRow.containsKey(table)) {
+            flush();
             try {
-                maxRows.put(
-                        table,
-                        job == null ? 1 : job.maxBatchRows(new TableName(table.name.schema(), table.name.name())));
+                keysPerRow.put(
+                        table, job == null ? 1 : job.keysPerRow(new TableName(table.name.schema(), table.name.name())));
             } catch (SQLException e) {
                 throw TargetDatabase.failure(e, table.line);
             }
         }
-        return maxRows.get(table);
+        return keysPerRow.get(table);
     }
 
     private boolean asksForNumber(DumpValue value, Rules rules) {
@@ -124,7 +113,7 @@ final class RowInserter implements AutoCloseable {
     }
 
     /** Prepares a table for rows that take their number from its identity column. */
-    void advance(DumpTable table) throws IOException {
+    void advance(DumpTable table) throws SQLException {
         if (advanced.add(table)) {
             flush();
             writer.advanceIdentities(table);
@@ -162,65 +151,55 @@ final class RowInserter implements AutoCloseable {
     }
 
     /** Commits all rows. The caller may use the connection afterwards. */
-    void flush() throws IOException {
-        send();
-        awaitCommit();
+    void flush() throws SQLException {
+        batches.flush();
     }
 
-    private void send() throws IOException {
-        if (batch != null) {
-            awaitCommit();
-            Batch full = batch;
-            sent = full;
-            commit = new BackgroundTask<>(() -> commit(full));
-            batch = null;
-            sizeBytes = 0;
-        }
-    }
-
-    private void awaitCommit() throws IOException {
-        if (commit == null) {
-            return;
-        }
-        BackgroundTask<List<RefusedRow>> running = commit;
-        commit = null;
-        List<RefusedRow> skipped = running.result();
-        DumpTable table = sent.shape.table();
-        table.loadedRowCount += sent.rows.size() - skipped.size();
-        skipped.forEach(row -> schema.report.leftOut(
-                sent.lines.get(row.index()), "a row of " + table.name + " whose key exists, as the dump requests"));
-    }
-
-    /** Runs on the second thread. Returns the duplicates that the dump asks to skip, and throws any other error. */
-    private List<RefusedRow> commit(Batch full) {
-        List<RefusedRow> skipped = new ArrayList<>();
-        Consumer<List<RefusedRow>> check = refused -> {
-            for (RefusedRow row : refused) {
-                if (!full.shape.rules().skipsDuplicates()
-                        || !DUPLICATE_KEY.equals(row.cause().getSQLState())) {
-                    throw TargetDatabase.failure(row.cause(), full.lines.get(row.index()));
-                }
-            }
-            skipped.clear();
-            skipped.addAll(refused);
-        };
+    /** Runs on the thread of the writer. */
+    private void commit(List<Row> batch) {
+        RowShape common = batch.get(0).shape();
+        Insert insert = insert(common);
+        List<Row> skipped = new ArrayList<>();
+        long line = batch.get(0).line();
         try {
             if (job == null) {
-                check.accept(schema.target.insert(insert(full.shape).sql(1), full.rows.get(0)));
+                for (Row row : batch) {
+                    line = row.line();
+                    skipped.addAll(duplicates(List.of(row), schema.target.insert(insert.sql(1), row.parameters())));
+                }
             } else {
-                job.insert(insert(full.shape), full.rows, check);
+                job.insert(insert, batch.stream().map(Row::parameters).toList(), refused -> {
+                    skipped.clear();
+                    skipped.addAll(duplicates(batch, refused));
+                });
             }
         } catch (SQLException e) {
-            throw TargetDatabase.failure(e, full.lines.get(0));
+            throw TargetDatabase.failure(e, line);
         } catch (KeySpaceException e) {
-            throw new DumpException(full.lines.get(0), e.getMessage());
+            throw new DumpException(line, e.getMessage());
         }
-        return skipped;
+        common.table().loadedRowCount += batch.size() - skipped.size();
+        skipped.forEach(row -> schema.report.leftOut(
+                row.line(), "a row of " + common.table().name + " whose key exists, as the dump requests"));
     }
 
-    /** Waits for the second thread, so that the caller may use the connection after an error. */
+    /** Returns the duplicates that the dump asks to skip, and throws for any other refused row. */
+    private static List<Row> duplicates(List<Row> batch, List<RefusedRow> refused) {
+        List<Row> duplicates = new ArrayList<>();
+        for (RefusedRow each : refused) {
+            Row row = batch.get(each.index());
+            if (!row.shape().rules().skipsDuplicates()
+                    || !DUPLICATE_KEY.equals(each.cause().getSQLState())) {
+                throw TargetDatabase.failure(each.cause(), row.line());
+            }
+            duplicates.add(row);
+        }
+        return duplicates;
+    }
+
+    /** Waits for the running transaction, so that the caller may use the connection after an error. */
     @Override
-    public void close() throws IOException {
-        awaitCommit();
+    public void close() {
+        batches.close();
     }
 }

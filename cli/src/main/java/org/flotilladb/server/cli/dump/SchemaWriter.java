@@ -7,7 +7,6 @@ import java.math.BigInteger;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -64,26 +63,8 @@ final class SchemaWriter {
             if (!table.existsInTarget()) {
                 createTable(table);
             }
-            table.keys.forEach(key -> createKey(table, key));
-            if (table.hasRows && !table.existsInTarget()) {
-                indexForeignKeys(table);
-            }
-        }
-    }
-
-    /** H2 needs an index for each foreign key. To build it after the rows, it would read the table again. */
-    private void indexForeignKeys(DumpTable table) {
-        Set<List<String>> indexed = new HashSet<>();
-        for (TableKey key : table.keys) {
-            for (int count = 1; count <= key.columns().size(); count++) {
-                indexed.add(key.columns().subList(0, count));
-            }
-        }
-        for (ForeignKey key : table.foreignKeys) {
-            if (indexed.add(key.columns())) {
-                // The foreign key fails for the same reason as its index, and is then listed.
-                target.attempt("CREATE INDEX ON " + table.name.sql() + " " + list(key.columns()), key.line());
-            }
+            // The rows need the unique keys, so that a duplicate is replaced, skipped, or reported with its line.
+            table.keys.stream().filter(key -> key.kind() != KeyKind.INDEX).forEach(key -> createKey(table, key));
         }
     }
 
@@ -325,6 +306,7 @@ final class SchemaWriter {
         for (DumpTable table : schema.storedTables()) {
             advanceIdentities(table);
             table.columns.values().forEach(column -> compareGenerated(table, column));
+            table.keys.stream().filter(key -> key.kind() == KeyKind.INDEX).forEach(key -> createKey(table, key));
             table.checks.forEach(check -> createCheck(table, check));
             table.foreignKeys.forEach(key -> createForeignKey(table, key));
             for (DumpColumn column : table.columns.values()) {
@@ -361,10 +343,11 @@ final class SchemaWriter {
                 "SELECT 1 FROM " + table.name.sql() + " WHERE " + quoted(column.name) + " IS DISTINCT FROM CAST(("
                         + column.uncheckedGeneration + ") AS " + type + ")"
                         + (column.hasNull ? "" : " AND " + quoted(column.name) + " IS NOT NULL") + " LIMIT 1";
-        if (!succeeded(target.attempt(differs, column.line), column.line, what)) {
+        boolean[] hasOthers = {false};
+        if (!succeeded(target.attempt(differs, column.line, () -> hasOthers[0] = true), column.line, what)) {
             return;
         }
-        if (!target.query(differs, column.line).isEmpty()) {
+        if (hasOthers[0]) {
             report.leftOut(column.line, what + ": Flotilla computes other values");
             return;
         }

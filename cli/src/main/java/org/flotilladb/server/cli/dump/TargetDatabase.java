@@ -65,8 +65,15 @@ final class TargetDatabase {
 
     /** Runs a statement that the load can do without. Returns the error that rejected it, or null. */
     SQLException attempt(String sql, long line) {
+        return attempt(sql, line, () -> {});
+    }
+
+    /** @param found runs if the statement returns a row */
+    SQLException attempt(String sql, long line, Runnable found) {
         try (Statement statement = connection.createStatement()) {
-            statement.execute(sql);
+            if (statement.execute(sql) && statement.getResultSet().next()) {
+                found.run();
+            }
             return null;
         } catch (SQLException e) {
             return rejection(e, line);

@@ -153,7 +153,8 @@ final class TypeTranslator {
             case "text", "name", "bpchar", "varchar", "character varying", "char varying" -> varchar(arguments);
             case "character", "char" -> {
                 int length = number(arguments, 0, 1);
-                yield List.of(ColumnType.text("CHARACTER(" + length + ")", length));
+                yield List.of(
+                        ColumnType.text("CHARACTER(" + length + ")", length).with(ColumnType.Form.PADDED));
             }
             case "citext" -> List.of(ColumnType.IGNORECASE);
             case "bytea" -> List.of(VARBINARY, BLOB);
@@ -282,7 +283,7 @@ final class TypeTranslator {
                             : known;
                 });
             case "NUMERIC", "DECIMAL", "DECFLOAT" ->
-                new ColumnType(typeName, ColumnType.Family.OTHER, (value, from) -> {
+                new ColumnType(typeName, ColumnType.Family.OTHER, ColumnType.Form.DECIMAL, (value, from) -> {
                     Object number = DECFLOAT.convert(value, from);
                     return number == null ? ColumnType.MONEY.convert(value, from) : number;
                 });

@@ -293,6 +293,8 @@ class DumpLoaderTest {
             sqlite     @ n / 2                             @ / of N
             sqlite     @ f % 2                             @ % of F
             sqlite     @ s > '2024-01-01 12:00:00'         @ > of S
+            sqlite     @ ln < 10                           @ the comparison of LN with a number
+            sqlite     @ ln < '10'                         @
             postgresql @ (ln)::text || ' ' || i            @
             postgresql @ d - '1 day'::interval             @
             postgresql @ timezone('utc'::text, now())      @
@@ -306,6 +308,41 @@ class DumpLoaderTest {
                 "CREATE TABLE t (c char(5), f double precision, d date, s timestamp, i integer,"
                         + " n decimal(9, 2), ln text); CREATE VIEW v AS SELECT " + expression + " AS x FROM t;");
         assertTrue(doubt == null ? !report.contains("the view") : report.contains("needs a test: " + doubt), report);
+    }
+
+    @Test
+    void columnNamedIntervalTurnsOffNoCheck() throws Exception {
+        String report =
+                load("sqlite", "CREATE TABLE t (interval integer, n decimal(9, 2), CHECK (t.interval + n / 2 > 0));");
+        assertTrue(report.contains("/ of N"), report);
+    }
+
+    @Test
+    void defaultsKeepTheirTimesAndZones() throws Exception {
+        load("postgresql", """
+                CREATE TABLE t (id int, a timestamp DEFAULT '2024-1-2 03:04', b timestamptz DEFAULT '0044-03-15 10:00:00+00:53:28 BC',
+                    c timetz DEFAULT '01:02+03', d date DEFAULT '12345-01-01', e timestamp[] DEFAULT '{2024-01-02,infinity}');
+                INSERT INTO t (id) VALUES (1);
+                INSERT INTO t VALUES (1, '2024-1-2 03:04', '0044-03-15 10:00:00+00:53:28 BC', '01:02+03', '12345-01-01', '{2024-01-02,infinity}');
+                """);
+        assertEquals(
+                "1|2024-01-02 03:04:00|-0043-03-15 10:00:00+00:53:28|01:02:00+03|12345-01-01|[2024-01-02 00:00:00, 999999999-12-31 00:00:00]",
+                run("SELECT DISTINCT * FROM t"));
+    }
+
+    @Test
+    void largeTableGetsItsIndexesAfterTheRows() throws Exception {
+        StringBuilder dump = new StringBuilder(
+                "CREATE TABLE t (id int PRIMARY KEY, g int, p int REFERENCES t);\nCOPY t FROM stdin;\n");
+        for (int i = 0; i < 12_000; i++) {
+            dump.append(i).append('\t').append(i % 7).append('\t').append(i / 2).append('\n');
+        }
+        String report = load("postgresql", dump + "\\.\nCREATE INDEX by_g ON t (g);");
+        assertTrue(report.contains("Nothing was left out"), report);
+        assertEquals(
+                "1715|2",
+                run("SELECT COUNT(*), (SELECT COUNT(*) FROM t WHERE p = 5) FROM t USE INDEX (by_g) WHERE g = 0"));
+        assertEquals("", run("SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE FINDING <> 'SUMMARY'"));
     }
 
     @Test

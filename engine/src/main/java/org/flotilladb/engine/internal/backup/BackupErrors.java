@@ -18,7 +18,7 @@ public final class BackupErrors {
     /** Work on files and on the key space. */
     @FunctionalInterface
     public interface Work<T> {
-        T run() throws IOException;
+        T run() throws IOException, SQLException;
     }
 
     /** @param path the file or directory that messages name; null if the work uses none */

@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.backup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Map;
+import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreTarget;
@@ -69,7 +71,7 @@ public final class BackupRestore implements VerifiedBackup {
             try {
                 load(staged, values, threads, listener);
                 staged.publish();
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);
                 throw e;
             }
@@ -87,18 +89,19 @@ public final class BackupRestore implements VerifiedBackup {
     }
 
     private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener)
-            throws IOException {
+            throws IOException, SQLException {
         long totalKeys = chain.newest().trailer().keys();
         try (ChainReader keys = new ChainReader(chain, passphrase);
-                BatchLoader loader = new BatchLoader(staged, threads)) {
+                BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(threads, staged::write)) {
             listener.progress("Restoring", 0, totalKeys, 0);
             while (keys.next()) {
                 byte[] value = values.of(keys.key(), keys.value());
-                if (value != null && loader.add(keys.key(), value)) {
+                if (value != null
+                        && writer.add(Map.entry(keys.key(), value), 1, (long) keys.key().length + value.length)) {
                     listener.progress("Restoring", keys.keys(), totalKeys, keys.sizeBytes());
                 }
             }
-            loader.finish();
+            writer.flush();
         }
     }
 

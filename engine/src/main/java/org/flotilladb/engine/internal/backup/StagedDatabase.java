@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.backup;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -64,15 +65,14 @@ public final class StagedDatabase {
                 .run(transaction -> isCurrent(transaction) ? dropStaged(transaction, target) : 0);
     }
 
-    /** @param entries portable keys, each followed by its value */
-    void write(List<byte[]> entries) {
+    /** @param entries portable keys with their values */
+    void write(List<Map.Entry<byte[], byte[]>> entries) {
         commit(target, transaction -> {
             checkCurrent(transaction);
             // A restore that replaces this one drops its ranges, and no write may be committed in a dropped range.
             transaction.lockShared(record);
-            for (int i = 0; i < entries.size(); i += 2) {
-                transaction.put(portable.toStored(entries.get(i)), entries.get(i + 1));
-            }
+            transaction.owns(CatalogKeys.all(number));
+            entries.forEach(entry -> transaction.put(portable.toStored(entry.getKey()), entry.getValue()));
             return 0;
         });
     }

@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** The threads of one backup or restore. The callers limit the number of waiting tasks. Thread-safe. */
+/** The threads of one backup. The callers limit the number of waiting tasks. Thread-safe. */
 final class WorkerThreads implements Executor, AutoCloseable {
     private final ExecutorService threads;
 

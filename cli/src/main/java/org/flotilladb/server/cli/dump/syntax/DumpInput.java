@@ -116,6 +116,22 @@ final class DumpInput {
         token[tokenLength++] = (byte) c;
     }
 
+    /** Appends buffered bytes, at most up to a backslash, a line break or one of two other bytes. The caller reads the next byte itself. */
+    void appendPlain(int stop, int otherStop) {
+        int room = unsupported == null ? Math.min(token.length, maxTokenBytes) - tokenLength : 0;
+        int end = position + Math.min(limit - position, room);
+        int at = position;
+        for (; at < end; at++) {
+            int c = buffer[at] & 0xFF;
+            if (c == stop || c == otherStop || c == '\\' || c == '\n' || c == '\r') {
+                break;
+            }
+        }
+        System.arraycopy(buffer, position, token, tokenLength, at - position);
+        tokenLength += at - position;
+        position = at;
+    }
+
     void append(String text) {
         for (byte b : text.getBytes(charset)) {
             append(b);

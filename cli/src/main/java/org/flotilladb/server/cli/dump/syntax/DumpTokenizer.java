@@ -208,6 +208,7 @@ final class DumpTokenizer {
 
     private void quoted(int quote, boolean escapes) throws IOException {
         while (true) {
+            in.appendPlain(quote, quote);
             int c = readWithin("quotes");
             if (c == quote) {
                 if (quote == ']' || in.peek(0) != quote) {
@@ -283,6 +284,7 @@ final class DumpTokenizer {
             } else {
                 in.append(c);
             }
+            in.appendPlain(copy.delimiter(), copy.quote());
         }
         return DumpValue.ofText(in.requireTokenText());
     }

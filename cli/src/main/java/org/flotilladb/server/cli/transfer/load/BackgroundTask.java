@@ -7,10 +7,10 @@ import java.util.concurrent.FutureTask;
 import org.flotilladb.server.cli.common.CliException;
 
 /** Runs one piece of work on a thread of its own, which does not keep the process alive. */
-public final class BackgroundTask<T> implements AutoCloseable {
+final class BackgroundTask<T> implements AutoCloseable {
     private final FutureTask<T> task;
 
-    public BackgroundTask(Callable<T> work) {
+    BackgroundTask(Callable<T> work) {
         task = new FutureTask<>(work);
         Thread thread = new Thread(task, "flotilla-import");
         thread.setDaemon(true);
@@ -18,7 +18,7 @@ public final class BackgroundTask<T> implements AutoCloseable {
     }
 
     /** Waits for the result, and throws what the work has thrown. */
-    public T result() throws IOException {
+    T result() throws IOException {
         try {
             return task.get();
         } catch (InterruptedException e) {

@@ -13,6 +13,8 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -28,7 +30,7 @@ import org.flotilladb.server.cli.transfer.table.TableName;
 import org.flotilladb.server.cli.transfer.types.FileSurvey;
 import org.flotilladb.server.cli.transfer.types.NotationOptions;
 
-/** Imports one CSV or JSON file into one table. Used by one thread, which a second one helps to read. */
+/** Imports one CSV or JSON file into one table. Used by one thread, which others help to read and to commit. */
 public final class FileImport implements AutoCloseable {
     private static final String COLLECT_ADVICE = "add --errors FILE to collect such rows and import the others";
 
@@ -126,7 +128,7 @@ public final class FileImport implements AutoCloseable {
                 execute(plan.createSql());
             }
             List<TableColumn> columns = plan.createsTable() ? TableColumn.of(connection, table) : plan.columns();
-            BatchReader reader = new BatchReader(in, plan, columns, job.maxBatchRows(table));
+            RowReader reader = new RowReader(in, plan, columns);
             if (!reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }
@@ -149,25 +151,35 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private void load(ImportJob job, BatchReader reader, JobInserts.Insert insert, ErrorFile errors)
+    private void load(ImportJob job, RowReader reader, JobInserts.Insert insert, ErrorFile errors)
             throws IOException, SQLException {
         job.progress(table, survey.rows());
-        for (BatchReader.Batch next = reader.next(); next.readRows() > 0; ) {
-            BatchReader.Batch batch = next;
-            try (BackgroundTask<BatchReader.Batch> ahead = new BackgroundTask<>(reader::next)) {
-                job.commit(insert, batch.values(), refused -> checkpoint(job.committed(), batch, refused, errors));
-                job.progress(table, survey.rows());
-                next = ahead.result();
+        int keysPerRow = job.keysPerRow(table);
+        try (BatchWriter<RowReader.Row> writer = new BatchWriter<>(1, batch -> {
+            List<Object[]> values =
+                    accepted(batch).stream().map(RowReader.Row::values).toList();
+            job.commit(insert, values, refused -> checkpoint(job.committed(), batch, refused, errors));
+            job.progress(table, survey.rows());
+        })) {
+            for (RowReader.Row row = reader.next(); row != null; row = reader.next()) {
+                writer.add(row, keysPerRow, row.sizeBytes());
             }
+            writer.flush();
         }
+    }
+
+    private static List<RowReader.Row> accepted(List<RowReader.Row> batch) {
+        return batch.stream().filter(row -> row.rejection() == null).toList();
     }
 
     /** Records the rejected rows of a batch, or throws to prevent its commit. */
     private ImportCheckpoint checkpoint(
-            ImportCheckpoint before, BatchReader.Batch batch, List<RefusedRow> refused, ErrorFile errors) {
-        List<RejectedRow> rejected = new ArrayList<>(batch.rejected());
+            ImportCheckpoint before, List<RowReader.Row> batch, List<RefusedRow> refused, ErrorFile errors) {
+        List<RejectedRow> rejected = new ArrayList<>();
+        batch.stream().map(RowReader.Row::rejection).filter(Objects::nonNull).forEach(rejected::add);
+        List<RowReader.Row> sent = accepted(batch);
         for (RefusedRow each : refused) {
-            rejected.add(new RejectedRow(batch.sources().get(each.index()), null, ImportJob.message(each.cause())));
+            rejected.add(new RejectedRow(sent.get(each.index()).source(), null, ImportJob.message(each.cause())));
         }
         rejected.sort(Comparator.comparingLong(each -> each.row().line()));
         long rejectedRows = before.rejectedRows() + rejected.size();
@@ -183,7 +195,11 @@ public final class FileImport implements AutoCloseable {
             long errorFileBytes =
                     errors == null ? before.errorFileBytes() : errors.write(before.errorFileBytes(), rejected);
             return new ImportCheckpoint(
-                    0, before.readRows() + batch.readRows(), batch.fingerprint(), rejectedRows, errorFileBytes);
+                    0,
+                    before.readRows() + batch.size(),
+                    batch.get(batch.size() - 1).fingerprint(),
+                    rejectedRows,
+                    errorFileBytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

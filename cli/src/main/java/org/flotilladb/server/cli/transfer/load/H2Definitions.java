@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -31,7 +32,12 @@ final class H2Definitions {
     /** H2's errors for a table, index, sequence, view, constraint, constant, domain and primary key that exist. */
     private static final Set<Integer> EXISTS = Set.of(42101, 42111, 90035, 90038, 90045, 90114, 90119, 90017);
 
+    /** A foreign key creates an index unless it finds one. */
+    private static final Pattern AFTER_ROWS = Pattern.compile("(?s)CREATE INDEX |ALTER TABLE .*? FOREIGN KEY\\(");
+
+    /** The statements that have not succeeded yet. */
     private final List<String> statements = new ArrayList<>();
+
     private final List<String> leftOut = new ArrayList<>();
 
     H2Definitions(Connection source) throws SQLException {
@@ -91,15 +97,28 @@ final class H2Definitions {
     }
 
     /**
-     * Runs the statements in rounds, because a definition may need a later one.
+     * Creates all but the indexes and foreign keys.
      *
      * @param isRepeated whether an earlier run of this import may have created objects
      */
-    void create(Connection target, boolean isRepeated) throws SQLException {
-        List<String> pending = statements;
-        while (!pending.isEmpty()) {
-            Map<String, SQLException> failed = new LinkedHashMap<>();
-            for (String sql : pending) {
+    void createBeforeRows(Connection target, boolean isRepeated) throws SQLException {
+        create(target, isRepeated, sql -> !AFTER_ROWS.matcher(sql).lookingAt());
+    }
+
+    /** Creates the rest, and lists what the database rejects. */
+    void createAfterRows(Connection target, boolean isRepeated) throws SQLException {
+        create(target, isRepeated, sql -> true).forEach((sql, cause) -> leaveOut(sql, ImportJob.message(cause)));
+    }
+
+    /** Runs statements in rounds, because a definition may need a later one. Returns the errors of the last round. */
+    private Map<String, SQLException> create(Connection target, boolean isRepeated, Predicate<String> isDue)
+            throws SQLException {
+        Map<String, SQLException> failed = new LinkedHashMap<>();
+        int before;
+        do {
+            before = statements.size();
+            failed.clear();
+            for (String sql : statements.stream().filter(isDue).toList()) {
                 try (Statement statement = target.createStatement()) {
                     statement.setEscapeProcessing(false);
                     statement.execute(sql);
@@ -112,12 +131,9 @@ final class H2Definitions {
                     }
                 }
             }
-            if (failed.size() == pending.size()) {
-                failed.forEach((sql, cause) -> leaveOut(sql, ImportJob.message(cause)));
-                return;
-            }
-            pending = List.copyOf(failed.keySet());
-        }
+            statements.removeIf(sql -> isDue.test(sql) && !failed.containsKey(sql));
+        } while (statements.size() < before);
+        return failed;
     }
 
     /** Such an error says nothing about the definition, so the import must not leave it out. */

@@ -8,21 +8,20 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
 import org.flotilladb.engine.factory.CopiedRow;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
 import org.flotilladb.server.cli.transfer.table.TableColumn;
 import org.flotilladb.server.cli.transfer.table.TableName;
 
-/**
- * Imports a whole H2 database. It creates all definitions first, so that no index is built from a full table. Used by
- * one thread.
- */
+/** Imports a whole H2 database. Used by one thread. */
 public final class H2Import implements AutoCloseable {
     private static final String TABLES = "SELECT TABLE_SCHEMA, TABLE_NAME FROM INFORMATION_SCHEMA.TABLES"
             + " WHERE TABLE_TYPE = 'BASE TABLE' AND STORAGE_TYPE IN ('CACHED', 'MEMORY')"
@@ -49,7 +48,7 @@ public final class H2Import implements AutoCloseable {
         }
         this.file = file;
         this.options = options;
-        this.fingerprint = file.checksum();
+        this.fingerprint = options.dryRun ? 0 : file.checksum();
         this.timeAndSize = 31 * Files.getLastModifiedTime(file.path()).toMillis() + file.sizeBytes();
         this.old = options.h2Jar == null ? null : new OldH2File(options);
     }
@@ -111,8 +110,8 @@ public final class H2Import implements AutoCloseable {
             throws IOException, SQLException {
         boolean continues = begin(job, target, tables);
         try (Statement statement = target.createStatement()) {
-            definitions.create(target, continues);
-            // Rows may refer to later ones. The setting holds only in this process.
+            definitions.createBeforeRows(target, continues);
+            // An earlier release may have begun the job with the foreign keys. The setting holds only in this process.
             statement.execute("SET REFERENTIAL_INTEGRITY FALSE");
             long totalRows = 0;
             try {
@@ -122,6 +121,7 @@ public final class H2Import implements AutoCloseable {
             } finally {
                 statement.execute("SET REFERENTIAL_INTEGRITY TRUE");
             }
+            ProgressBar.onStandardError().following(() -> definitions.createAfterRows(target, continues));
             job.finish();
             System.out.println("Imported " + ImportJob.rows(totalRows) + ".");
         } catch (CliException | SQLException | KeySpaceException e) {
@@ -184,7 +184,7 @@ public final class H2Import implements AutoCloseable {
         if (totalRows > 0 && columns.isEmpty()) {
             throw new CliException("table " + table + " has rows, but no column with values; drop it in H2");
         }
-        long doneRows = job.committed().table() == index ? job.committed().readRows() : 0;
+        long doneRows = doneRows(job, index);
         if (index < job.committed().table() || doneRows > 0) {
             if (totalRows > 0 && table.countRows(target) == 0) {
                 throw new CliException("table " + table + " was dropped since job " + job.id() + " was interrupted;"
@@ -192,19 +192,24 @@ public final class H2Import implements AutoCloseable {
             }
         }
         if (index >= job.committed().table() && doneRows < totalRows) {
-            int maxRows = job.maxBatchRows(table);
+            int keysPerRow = job.keysPerRow(table);
             String sql = "SELECT " + TableColumn.sqlList(columns) + " FROM " + table.sql() + " ORDER BY _ROWID_";
             try (Statement statement = source.createStatement();
-                    ResultSet rows = statement.executeQuery(sql)) {
-                for (long i = 0; i < doneRows; i++) {
-                    rows.next();
+                    ResultSet rows = statement.executeQuery(sql);
+                    BatchWriter<Object[]> writer = new BatchWriter<>(1, batch -> {
+                        commit(job, table, table.insert(columns), batch, index);
+                        job.progress(table, totalRows);
+                    })) {
+                for (long i = 0; i < totalRows; i++) {
+                    if (!rows.next()) {
+                        throw damaged();
+                    }
+                    if (i >= doneRows) {
+                        CopiedRow row = CopiedRow.of(rows, columns.size());
+                        writer.add(row.values(), keysPerRow, row.sizeBytes());
+                    }
                 }
-                while (doneRows < totalRows) {
-                    List<Object[]> batch = nextBatch(rows, columns.size(), Math.min(maxRows, totalRows - doneRows));
-                    commit(job, table, table.insert(columns), batch, index, doneRows);
-                    doneRows += batch.size();
-                    job.progress(table, totalRows);
-                }
+                writer.flush();
                 if (rows.next()) {
                     throw damaged();
                 }
@@ -214,28 +219,17 @@ public final class H2Import implements AutoCloseable {
         return totalRows;
     }
 
-    private static List<Object[]> nextBatch(ResultSet rows, int columns, long maxRows)
-            throws IOException, SQLException {
-        List<Object[]> batch = new ArrayList<>();
-        long sizeBytes = 0;
-        while (batch.size() < maxRows && sizeBytes < ImportJob.MAX_BATCH_BYTES) {
-            if (!rows.next()) {
-                throw damaged();
-            }
-            CopiedRow row = CopiedRow.of(rows, columns);
-            batch.add(row.values());
-            sizeBytes += row.sizeBytes();
-        }
-        return batch;
+    private static long doneRows(ImportJob job, int index) {
+        return job.committed().table() == index ? job.committed().readRows() : 0;
     }
 
     private static CliException damaged() {
         return new CliException("H2 counts other rows than it returns; repair the file with org.h2.tools.Recover");
     }
 
-    private void commit(
-            ImportJob job, TableName table, JobInserts.Insert insert, List<Object[]> batch, int index, long doneRows)
+    private void commit(ImportJob job, TableName table, JobInserts.Insert insert, List<Object[]> batch, int index)
             throws SQLException {
+        long doneRows = doneRows(job, index);
         job.commit(insert, batch, refused -> {
             if (!refused.isEmpty()) {
                 RefusedRow first = refused.get(0);

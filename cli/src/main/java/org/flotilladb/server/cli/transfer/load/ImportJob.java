@@ -24,11 +24,6 @@ import org.flotilladb.server.cli.transfer.table.TableName;
 
 /** The job of an import: it commits batches with their checkpoints, and reports progress. Used by one thread. */
 public final class ImportJob implements AutoCloseable {
-    /** A transaction within both limits fits one request, so it commits in one phase if one Region has its keys. */
-    public static final int MAX_BATCH_BYTES = 2 << 20;
-
-    private static final int MAX_BATCH_KEYS = 4000;
-
     private final Connection connection;
     private final DatabaseJobs jobs;
     private final JobInserts inserts;
@@ -107,7 +102,7 @@ public final class ImportJob implements AutoCloseable {
     }
 
     /** Each index and each foreign key adds at most one key to a row. */
-    public int maxBatchRows(TableName table) throws SQLException {
+    public int keysPerRow(TableName table) throws SQLException {
         String ofTable = " WHERE TABLE_SCHEMA = ?1 AND TABLE_NAME = ?2";
         try (PreparedStatement query =
                 connection.prepareStatement("SELECT (SELECT COUNT(*) FROM INFORMATION_SCHEMA.INDEXES"
@@ -117,7 +112,7 @@ public final class ImportJob implements AutoCloseable {
             query.setString(2, table.name());
             try (ResultSet count = query.executeQuery()) {
                 count.next();
-                return Math.max(1, MAX_BATCH_KEYS / (1 + count.getInt(1)));
+                return 1 + count.getInt(1);
             }
         }
     }

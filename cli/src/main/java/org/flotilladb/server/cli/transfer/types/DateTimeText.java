@@ -10,12 +10,15 @@ import java.time.temporal.Temporal;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 
 /** Reads dates and times in the usual notations. A year must have four digits, because a century would be a guess. */
-final class DateTimeText {
+public final class DateTimeText {
     private static final int MAX_LENGTH_CHARS = 48;
     private static final int NANO_DIGITS = 9;
     private static final int INVALID = -1;
+    private static final int MAX_YEAR_DIGITS = 7;
+    private static final String BEFORE_CHRIST = " BC";
     private static final Map<String, Integer> MONTHS = new HashMap<>();
 
     static {
@@ -38,12 +41,25 @@ final class DateTimeText {
      * @param isDayFirst how to read a text for which {@link #dependsOnOrder} holds
      */
     static Temporal parse(String text, boolean isDayFirst) {
+        return parse(text, reader -> reader.read(isDayFirst));
+    }
+
+    /** Like {@link #parse}, for the notation of databases: the year comes first, and may be long or BC. Also returns an OffsetTime. */
+    public static Temporal parseStored(String text) {
+        return text.endsWith(BEFORE_CHRIST)
+                ? parse(
+                        text.substring(0, text.length() - BEFORE_CHRIST.length()),
+                        reader -> reader.withTime(reader.storedDate(true)))
+                : parse(text, DateTimeText::readStored);
+    }
+
+    private static Temporal parse(String text, Function<DateTimeText, Temporal> notation) {
         if (text.length() < 4 || text.length() > MAX_LENGTH_CHARS) {
             return null;
         }
         try {
             DateTimeText reader = new DateTimeText(text);
-            Temporal value = reader.read(isDayFirst);
+            Temporal value = notation.apply(reader);
             return reader.at == text.length() ? value : null;
         } catch (DateTimeException e) {
             return null;
@@ -59,24 +75,44 @@ final class DateTimeText {
     }
 
     private Temporal read(boolean isDayFirst) {
-        if (text.startsWith(":", NumberText.afterDigits(text, 0))) {
-            return time();
+        return isTime() ? time() : withTime(date(isDayFirst));
+    }
+
+    private Temporal readStored() {
+        if (!isTime()) {
+            return withTime(storedDate(false));
         }
-        LocalDate date = date(isDayFirst);
+        LocalTime time = time();
+        return time == null || at == text.length() ? time : time.atOffset(offset());
+    }
+
+    private boolean isTime() {
+        return text.startsWith(":", NumberText.afterDigits(text, 0));
+    }
+
+    private Temporal withTime(LocalDate date) {
         if (date == null || at == text.length()) {
             return date;
         }
-        LocalTime time = skip("T") || skip(" ") || skip(", ") ? time() : null;
+        LocalTime time = skip(' ') || skip("T") || skip(", ") ? time() : null;
         if (time == null) {
             return null;
         }
-        if (at == text.length()) {
-            return date.atTime(time);
-        }
-        skip(" ");
+        return at == text.length() ? date.atTime(time) : OffsetDateTime.of(date, time, offset());
+    }
+
+    private ZoneOffset offset() {
+        skip(' ');
         String zone = text.substring(at);
         at = text.length();
-        return OffsetDateTime.of(date, time, zone.equals("UTC") ? ZoneOffset.UTC : ZoneOffset.of(zone));
+        return zone.equals("UTC") ? ZoneOffset.UTC : ZoneOffset.of(zone);
+    }
+
+    private LocalDate storedDate(boolean isBeforeChrist) {
+        int year = number(4, MAX_YEAR_DIGITS);
+        int month = skip('-') || skip('/') ? number(1, 2) : INVALID;
+        int day = skip('-') || skip('/') ? number(1, 2) : INVALID;
+        return year < 0 || month < 1 || day < 1 ? null : LocalDate.of(isBeforeChrist ? 1 - year : year, month, day);
     }
 
     private LocalDate date(boolean isDayFirst) {

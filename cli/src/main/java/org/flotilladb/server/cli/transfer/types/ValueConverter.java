@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
@@ -43,8 +42,6 @@ public final class ValueConverter {
         OTHER
     }
 
-    private static final Set<String> TRUE_WORDS = Set.of("true", "t", "yes", "y", "1");
-    private static final Set<String> FALSE_WORDS = Set.of("false", "f", "no", "n", "0");
     private static final Pattern NOT_FINITE = Pattern.compile("(?i)nan|[+-]?inf(inity)?");
 
     /** Dates of ISO 8601 that only the database reads: 20240131, and years before 0 or after 9999. */
@@ -204,11 +201,20 @@ public final class ValueConverter {
     }
 
     private static Boolean truth(String text) {
-        String word = text.toLowerCase(Locale.ROOT);
-        if (!TRUE_WORDS.contains(word) && !FALSE_WORDS.contains(word)) {
+        Boolean value = truthOf(text);
+        if (value == null) {
             throw new InvalidValueException(text, "is neither true nor false");
         }
-        return TRUE_WORDS.contains(word);
+        return value;
+    }
+
+    /** Returns null if the text is neither true nor false. */
+    public static Boolean truthOf(String text) {
+        return switch (text.length() > "false".length() ? "" : text.toLowerCase(Locale.ROOT)) {
+            case "t", "true", "1", "yes", "on", "y" -> true;
+            case "f", "false", "0", "no", "off", "n" -> false;
+            default -> null;
+        };
     }
 
     private Object temporal(String text) {

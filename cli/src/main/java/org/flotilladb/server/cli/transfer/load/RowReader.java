@@ -1,7 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.server.cli.transfer.format.RowSource;
@@ -10,33 +9,26 @@ import org.flotilladb.server.cli.transfer.table.TableColumn;
 import org.flotilladb.server.cli.transfer.types.InvalidValueException;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
-/** Reads and converts the rows of a file, one transaction at a time. Used by one thread at a time. */
-final class BatchReader {
+/** Reads and converts the rows of a file. Used by one thread. */
+final class RowReader {
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
     /**
-     * The rows of one transaction.
-     *
-     * @param sources the origin of each element of {@code values}
-     * @param fingerprint of all rows up to the end of this batch
+     * @param rejection null if the row has its values
+     * @param fingerprint of all rows up to this one
      */
-    record Batch(List<Object[]> values, List<SourceRow> sources, List<RejectedRow> rejected, long fingerprint) {
-        int readRows() {
-            return values.size() + rejected.size();
-        }
-    }
+    @SuppressWarnings("ArrayRecordComponent")
+    record Row(SourceRow source, Object[] values, RejectedRow rejection, long fingerprint, long sizeBytes) {}
 
     private final RowSource in;
     private final int[] fields;
     private final String[] columnNames;
     private final ValueConverter[] converters;
-    private final int maxRows;
     private final RowFingerprint fingerprint = new RowFingerprint();
 
     /** @param columns the columns of the table, in the order of the plan */
-    BatchReader(RowSource in, ImportPlan plan, List<TableColumn> columns, int maxRows) {
-        this.maxRows = maxRows;
+    RowReader(RowSource in, ImportPlan plan, List<TableColumn> columns) {
         this.in = in;
         this.fields =
                 plan.mappings().stream().mapToInt(ImportPlan.Mapping::field).toArray();
@@ -50,29 +42,16 @@ final class BatchReader {
         return fingerprint.skipTo(in, checkpoint);
     }
 
-    /** Returns a batch without rows at the end of the file. */
-    Batch next() throws IOException {
-        List<Object[]> values = new ArrayList<>();
-        List<SourceRow> sources = new ArrayList<>();
-        List<RejectedRow> rejected = new ArrayList<>();
-        long sizeBytes = 0;
-        while (values.size() + rejected.size() < maxRows && sizeBytes < ImportJob.MAX_BATCH_BYTES) {
-            SourceRow row = in.next();
-            if (row == null) {
-                break;
-            }
-            sizeBytes +=
-                    fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
-            Object[] converted = new Object[fields.length];
-            RejectedRow rejection = convert(row, converted);
-            if (rejection == null) {
-                values.add(converted);
-                sources.add(row);
-            } else {
-                rejected.add(rejection);
-            }
+    /** Returns null at the end of the file. */
+    Row next() throws IOException {
+        SourceRow row = in.next();
+        if (row == null) {
+            return null;
         }
-        return new Batch(values, sources, rejected, fingerprint.value());
+        long sizeBytes =
+                fingerprint.add(row) + (long) VALUE_OVERHEAD_BYTES * Math.max(fields.length, row.values().length);
+        Object[] converted = new Object[fields.length];
+        return new Row(row, converted, convert(row, converted), fingerprint.value(), sizeBytes);
     }
 
     private RejectedRow convert(SourceRow row, Object[] converted) {
