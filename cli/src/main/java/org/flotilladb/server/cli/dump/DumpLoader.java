@@ -42,7 +42,6 @@ public final class DumpLoader {
     private final ProgressBar bar = ProgressBar.onStandardError();
     private long surveyedRows;
     private long insertedRows;
-    private String timeZone;
     private String searchPath;
 
     /**
@@ -126,6 +125,7 @@ public final class DumpLoader {
             schema.use(statement.cursor().peek(1).text());
             statement = reader.next();
         }
+        schema.timeZone = reader.timeZone();
         if (!reader.searchPath().equals(searchPath)) {
             searchPath = reader.searchPath();
             schema.use(searchPath);
@@ -212,7 +212,7 @@ public final class DumpLoader {
             DumpReader reader = begin(in);
             for (DumpStatement statement = next(reader); statement != null; statement = next(reader)) {
                 if (statement.hasRows()) {
-                    useTimeZone(reader.timeZone(), inserter, statement.line());
+                    useTimeZone(inserter, statement.line());
                     insertRows(statement, reader, inserter);
                 } else if (SchemaParser.usesData(statement) && !run(statement, inserter)) {
                     return false;
@@ -230,12 +230,10 @@ public final class DumpLoader {
         schema.target.require("ALTER TABLE " + table.name.sql() + " SET REFERENTIAL_INTEGRITY " + setting, table.line);
     }
 
-    private void useTimeZone(String zone, RowInserter inserter, long line) throws SQLException {
-        if (!zone.equals(timeZone)) {
+    private void useTimeZone(RowInserter inserter, long line) throws SQLException {
+        if (!schema.timeZone.equals(schema.target.timeZone())) {
             inserter.flush();
-            timeZone = zone;
-            boolean local = zone.matches("(?i)SYSTEM|LOCAL|DEFAULT");
-            schema.target.require("SET TIME ZONE " + (local ? "LOCAL" : ColumnType.toSql(zone)), line);
+            schema.target.useTimeZone(schema.timeZone, line);
         }
     }
 

@@ -36,6 +36,9 @@ final class DumpSchema {
     /** TABLE, VIEW or SEQUENCE for each object that the target database had before the load. */
     final Map<ObjectName, String> existing;
 
+    /** The time zone of the statement that is being read. */
+    String timeZone;
+
     /** The schema of the dump that becomes the default schema. For MySQL it is the first database. */
     private String mainSchema;
 

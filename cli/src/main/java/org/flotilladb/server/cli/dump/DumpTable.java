@@ -23,6 +23,8 @@ final class DumpTable {
     String spelling;
 
     String comment;
+    /** That of the dump at the CREATE statement. It applies to the literals of the definition. */
+    String timeZone;
     /** The partitioned table that receives the rows of this one, or null. */
     DumpTable partitionOf;
 

@@ -84,10 +84,15 @@ final class ExpressionDoubts {
             List<DumpColumn> columns = columns(token);
             if (columns.stream().anyMatch(column -> !EqualMeanings.hasSameText(column.type(), dialect))) {
                 add("the conversion of " + columns.get(0).name + " to text");
-            } else if (columns.isEmpty() && token.isIn(OTHER_RESULTS)) {
+            } else if (columns.isEmpty() && token.isIn(OTHER_RESULTS) && !isSqliteTime(token)) {
                 add("the conversion of a computed value to text");
             }
         }
+    }
+
+    /** It is a text in SQLite, and its translation converts to the same text. */
+    private boolean isSqliteTime(DumpToken token) {
+        return dialect == SQLITE && token.is("CURRENT_TIMESTAMP");
     }
 
     /** Returns the columns that a token may mean. */

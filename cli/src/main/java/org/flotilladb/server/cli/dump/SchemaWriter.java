@@ -99,6 +99,7 @@ final class SchemaWriter {
     }
 
     private void createTable(DumpTable table) {
+        target.useTimeZone(table.timeZone, table.line);
         TableKey key = table.primaryKey();
         if (key != null && key.columns().stream().map(table.columns::get).anyMatch(SchemaWriter::storesNull)) {
             report.changed(
@@ -418,6 +419,8 @@ final class SchemaWriter {
         String what = describe("foreign key", key.name(), table);
         if (rejection != null && PARENT_MISSING.equals(rejection.getSQLState())) {
             report.leftOut(key.line(), what + ": some of its rows have no parent in " + key.parent());
+        } else if (rejection != null && NO_UNIQUE_CONSTRAINT.equals(rejection.getSQLState())) {
+            report.leftOut(key.line(), what + ": its columns in " + key.parent() + " have no unique key");
         } else {
             succeeded(rejection, key.line(), what);
         }

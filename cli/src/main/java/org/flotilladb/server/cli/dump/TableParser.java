@@ -72,6 +72,7 @@ final class TableParser {
                     : DumpSchema.caseConflict(line, spelling);
         }
         DumpTable table = new DumpTable(name, line, statementNumber);
+        table.timeZone = schema.timeZone;
         table.spelling = spelling;
         if (in.accept("PARTITION", "OF")) {
             DumpTable parent = schema.table(schema.objectName(in.path()), line);

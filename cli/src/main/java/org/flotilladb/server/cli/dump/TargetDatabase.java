@@ -32,6 +32,7 @@ final class TargetDatabase {
     private final Connection connection;
     private final SqlNames names;
     private final String defaultSchema;
+    private String timeZone;
 
     TargetDatabase(Connection connection) throws SQLException {
         this.connection = connection;
@@ -51,6 +52,20 @@ final class TargetDatabase {
     /** Returns the spelling that a query finds without quotes. A name that always needs quotes stays as it is. */
     String fold(String name) {
         return PLAIN_NAME.matcher(name).matches() ? names.folded(name) : name;
+    }
+
+    /** The zone of the session in the words of the dump; null before the first {@link #useTimeZone}. */
+    String timeZone() {
+        return timeZone;
+    }
+
+    void useTimeZone(String zone, long line) {
+        if (!zone.equals(timeZone)) {
+            require(
+                    "SET TIME ZONE " + (zone.matches("(?i)SYSTEM|LOCAL|DEFAULT") ? "LOCAL" : ColumnType.toSql(zone)),
+                    line);
+            timeZone = zone;
+        }
     }
 
     /** Runs a statement that the load needs, and returns its update count. */

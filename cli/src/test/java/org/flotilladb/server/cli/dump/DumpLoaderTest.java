@@ -331,6 +331,32 @@ class DumpLoaderTest {
     }
 
     @Test
+    void defaultHasTheTimeZoneOfTheDump() throws Exception {
+        load("mysql", """
+                SET TIME_ZONE='+09:30';
+                CREATE TABLE d (id int, ts timestamp NULL DEFAULT '2020-01-01 00:00:00');
+                SET TIME_ZONE='+00:00';
+                INSERT INTO d (id) VALUES (1);
+                """);
+        assertEquals("2020-01-01 00:00:00+09:30", run("SELECT ts FROM d"));
+    }
+
+    @Test
+    void textColumnOfSqliteKeepsTheCurrentTimeAsItsDefault() throws Exception {
+        load(
+                "sqlite",
+                "CREATE TABLE d (id integer, made text DEFAULT CURRENT_TIMESTAMP); INSERT INTO d (id) VALUES (1);");
+        assertTrue(run("SELECT made FROM d").matches("\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d"));
+    }
+
+    @Test
+    void foreignKeyToColumnsThatAreNotUniqueIsListed() throws Exception {
+        String report = load(
+                "mysql", "CREATE TABLE p (g int, KEY (g)); CREATE TABLE c (g int, FOREIGN KEY (g) REFERENCES p (g));");
+        assertTrue(report.contains("its columns in P have no unique key"), report);
+    }
+
+    @Test
     void largeTableGetsItsIndexesAfterTheRows() throws Exception {
         StringBuilder dump = new StringBuilder(
                 "CREATE TABLE t (id int PRIMARY KEY, g int, p int REFERENCES t);\nCOPY t FROM stdin;\n");

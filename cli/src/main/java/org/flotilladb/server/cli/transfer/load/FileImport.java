@@ -207,7 +207,7 @@ public final class FileImport implements AutoCloseable {
 
     /** Leaves the job unfinished if rows may be committed, so that the same command continues after them. */
     private CliException stopped(ImportJob job, ImportPlan plan, Exception cause) throws SQLException {
-        String message = ImportJob.message(cause);
+        String message = ImportJob.whyStopped(cause);
         long importedRows = job.committed().importedRows();
         if (ImportJob.isCancellation(cause)) {
             return new CliException(message + ". " + table + " keeps " + ImportJob.rows(importedRows) + ".", cause);

@@ -128,7 +128,7 @@ public final class H2Import implements AutoCloseable {
             String state = ImportJob.isCancellation(e)
                     ? ". The imported tables and rows remain."
                     : ". The same command continues the import.";
-            throw new CliException(ImportJob.message(e) + state, e);
+            throw new CliException(ImportJob.whyStopped(e) + state, e);
         }
     }
 

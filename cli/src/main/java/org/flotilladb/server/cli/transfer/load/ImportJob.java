@@ -168,6 +168,16 @@ public final class ImportJob implements AutoCloseable {
                 : e instanceof SQLException sql && "57014".equals(sql.getSQLState());
     }
 
+    /** Like {@link #message}, for the error that ends an import. Ctrl-C closes the database, whose error would read like a failure. */
+    static String whyStopped(Exception e) {
+        try {
+            Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+            return message(e);
+        } catch (IllegalStateException processEnds) {
+            return "the import was interrupted";
+        }
+    }
+
     /** Returns the message of an error without its final point. */
     static String message(Exception e) {
         String message = e instanceof KeySpaceException ? e.getMessage() : ErrorFormatter.of(e);
