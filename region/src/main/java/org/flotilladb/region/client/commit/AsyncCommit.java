@@ -107,8 +107,12 @@ final class AsyncCommit implements Prewriter.Protocol {
     }
 
     private boolean hasPrimary(List<Mutation> keys) {
-        // All keys are written, so the primary is the lowest one.
-        return keys.get(0).getKey().equals(primary);
+        for (Mutation key : keys) {
+            if (key.getKey().equals(primary)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private synchronized long minCommitTs() {
