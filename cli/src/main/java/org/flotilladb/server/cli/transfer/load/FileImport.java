@@ -128,7 +128,7 @@ public final class FileImport implements AutoCloseable {
                 execute(plan.createSql());
             }
             List<TableColumn> columns = plan.createsTable() ? TableColumn.of(connection, table) : plan.columns();
-            RowReader reader = new RowReader(in, plan, columns);
+            ConvertedRows reader = new ConvertedRows(in, plan, columns);
             if (!reader.skipTo(job.committed())) {
                 throw cannotContinue(job, "these rows of the file have changed");
             }
@@ -151,33 +151,36 @@ public final class FileImport implements AutoCloseable {
         }
     }
 
-    private void load(ImportJob job, RowReader reader, JobInserts.Insert insert, ErrorFile errors)
+    private void load(ImportJob job, ConvertedRows reader, JobInserts.Insert insert, ErrorFile errors)
             throws IOException, SQLException {
         job.progress(table, survey.rows());
         int keysPerRow = job.keysPerRow(table);
-        try (BatchWriter<RowReader.Row> writer = new BatchWriter<>(1, batch -> {
+        try (BatchWriter<ConvertedRows.Row> writer = new BatchWriter<>(1, batch -> {
             List<Object[]> values =
-                    accepted(batch).stream().map(RowReader.Row::values).toList();
+                    accepted(batch).stream().map(ConvertedRows.Row::values).toList();
             job.commit(insert, values, refused -> checkpoint(job.committed(), batch, refused, errors));
             job.progress(table, survey.rows());
         })) {
-            for (RowReader.Row row = reader.next(); row != null; row = reader.next()) {
+            for (ConvertedRows.Row row = reader.next(); row != null; row = reader.next()) {
                 writer.add(row, keysPerRow, row.sizeBytes());
             }
             writer.flush();
         }
     }
 
-    private static List<RowReader.Row> accepted(List<RowReader.Row> batch) {
+    private static List<ConvertedRows.Row> accepted(List<ConvertedRows.Row> batch) {
         return batch.stream().filter(row -> row.rejection() == null).toList();
     }
 
     /** Records the rejected rows of a batch, or throws to prevent its commit. */
     private ImportCheckpoint checkpoint(
-            ImportCheckpoint before, List<RowReader.Row> batch, List<RefusedRow> refused, ErrorFile errors) {
+            ImportCheckpoint before, List<ConvertedRows.Row> batch, List<RefusedRow> refused, ErrorFile errors) {
         List<RejectedRow> rejected = new ArrayList<>();
-        batch.stream().map(RowReader.Row::rejection).filter(Objects::nonNull).forEach(rejected::add);
-        List<RowReader.Row> sent = accepted(batch);
+        batch.stream()
+                .map(ConvertedRows.Row::rejection)
+                .filter(Objects::nonNull)
+                .forEach(rejected::add);
+        List<ConvertedRows.Row> sent = accepted(batch);
         for (RefusedRow each : refused) {
             rejected.add(new RejectedRow(sent.get(each.index()).source(), null, ImportJob.message(each.cause())));
         }

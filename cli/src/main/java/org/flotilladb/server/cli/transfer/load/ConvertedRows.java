@@ -10,7 +10,7 @@ import org.flotilladb.server.cli.transfer.types.InvalidValueException;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
 /** Reads and converts the rows of a file. Used by one thread. */
-final class RowReader {
+final class ConvertedRows {
     /** Covers the objects of a value, so that rows of many short values also fill a batch. */
     private static final int VALUE_OVERHEAD_BYTES = 16;
 
@@ -28,7 +28,7 @@ final class RowReader {
     private final RowFingerprint fingerprint = new RowFingerprint();
 
     /** @param columns the columns of the table, in the order of the plan */
-    RowReader(RowSource in, ImportPlan plan, List<TableColumn> columns) {
+    ConvertedRows(RowSource in, ImportPlan plan, List<TableColumn> columns) {
         this.in = in;
         this.fields =
                 plan.mappings().stream().mapToInt(ImportPlan.Mapping::field).toArray();
