@@ -261,7 +261,7 @@ public final class CommandExecutor {
             return;
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
-        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        txn.latches.acquire(keys, hold);
         log.propose(command, writes, false, startTs, keys, response);
     }
 

@@ -116,13 +116,22 @@ public final class CommandReader implements KvReader {
         return areNew;
     }
 
+    /** Whether one lookup shows that none of these ascending keys has a lock. */
+    boolean areUnlocked(List<LatchedKey> keys) {
+        return keys.size() >= MIN_RUN_KEYS
+                && locks.isFree(MvccKeys.prefix(keys.get(0).key()), end(keys));
+    }
+
+    private static byte[] end(List<LatchedKey> keys) {
+        return MvccKeys.prefixEnd(MvccKeys.prefix(keys.get(keys.size() - 1).key()));
+    }
+
     private static boolean areAdjacent(byte[] one, byte[] other) {
         return one.length == other.length && Arrays.mismatch(one, other) == one.length - 1;
     }
 
     private boolean isNew(List<LatchedKey> run) {
-        byte[] end = MvccKeys.prefixEnd(MvccKeys.prefix(run.get(run.size() - 1).key()));
-        return data.first(KvStore.Family.WRITE, MvccKeys.prefix(run.get(0).key()), end) == null;
+        return data.first(KvStore.Family.WRITE, MvccKeys.prefix(run.get(0).key()), end(run)) == null;
     }
 
     @Override

@@ -1,7 +1,11 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Latches on the keys of proposed entries, held from the checks until the effects of the entry are visible. The loop
@@ -23,25 +27,84 @@ public final class KeyLatches {
         }
     }
 
-    private record Latch(Hold exclusive, int shared) {}
+    private record Latch(Hold exclusive, int shared) {
+        boolean hides(long readTs, long ownStartTs) {
+            return exclusive != null && exclusive.commitTs <= readTs && exclusive.startTs != ownStartTs;
+        }
+    }
+
+    /** The exclusive latches of a large proposal, in ascending order. They are acquired and released in one step. */
+    private record Run(List<LatchedKey> keys, Latch latch) {
+
+        /** The first key at or above this one, or null. */
+        byte[] ceiling(byte[] key) {
+            if (Arrays.compareUnsigned(key, keys.get(keys.size() - 1).key()) > 0) {
+                return null;
+            }
+            int at = Collections.binarySearch(keys, new LatchedKey(key, false), BY_KEY);
+            return keys.get(at < 0 ? -at - 1 : at).key();
+        }
+    }
+
+    private static final Comparator<LatchedKey> BY_KEY = Comparator.comparing(LatchedKey::key, Arrays::compareUnsigned);
+
+    static final int MIN_RUN_KEYS = 32;
+
+    /** Each lookup searches all runs. */
+    private static final int MAX_RUNS = 8;
 
     private final ConcurrentSkipListMap<byte[], Latch> held = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final List<Run> runs = new CopyOnWriteArrayList<>();
+
+    private Latch find(byte[] key) {
+        Latch inRun = findInRuns(key);
+        return inRun != null || held.isEmpty() ? inRun : held.get(key);
+    }
+
+    private Latch findInRuns(byte[] key) {
+        for (Run run : runs) {
+            if (Arrays.equals(run.ceiling(key), key)) {
+                return run.latch;
+            }
+        }
+        return null;
+    }
 
     /** Whether an entry that needs the key, exclusively or shared, must wait. */
     boolean blocks(byte[] key, boolean shared) {
-        if (held.isEmpty()) {
-            return false;
-        }
-        Latch latch = held.get(key);
+        Latch latch = find(key);
         return latch != null && (latch.exclusive != null || !shared);
     }
 
     boolean holds(byte[] key) {
-        return held.containsKey(key);
+        return find(key) != null;
     }
 
-    void acquire(byte[] key, Hold hold, boolean shared) {
-        Latch latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
+    /** The caller must not change the list, and passes the same one to {@link #release}. */
+    void acquire(List<LatchedKey> keys, Hold hold) {
+        if (runs.size() < MAX_RUNS && isFreeRun(keys)) {
+            runs.add(new Run(keys, new Latch(hold, 0)));
+        } else {
+            keys.forEach(key -> acquire(key.key(), hold, key.shared()));
+        }
+    }
+
+    private boolean isFreeRun(List<LatchedKey> keys) {
+        boolean isRun = keys.size() >= MIN_RUN_KEYS;
+        for (int i = 0; isRun && i < keys.size(); i++) {
+            LatchedKey key = keys.get(i);
+            isRun = !key.shared()
+                    && !holds(key.key())
+                    && (i == 0 || Arrays.compareUnsigned(keys.get(i - 1).key(), key.key()) < 0);
+        }
+        return isRun;
+    }
+
+    private void acquire(byte[] key, Hold hold, boolean shared) {
+        Latch latch = findInRuns(key);
+        if (latch == null) {
+            latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
+        }
         if (latch == null || latch.exclusive == hold) {
             return;
         }
@@ -52,7 +115,14 @@ public final class KeyLatches {
         held.put(key, new Latch(null, latch.shared + 1));
     }
 
-    void release(byte[] key, boolean shared) {
+    @SuppressWarnings("ReferenceEquality") // The list stands for its proposal.
+    void release(List<LatchedKey> keys) {
+        if (keys.size() < MIN_RUN_KEYS || !runs.removeIf(run -> run.keys == keys)) {
+            keys.forEach(key -> release(key.key(), key.shared()));
+        }
+    }
+
+    private void release(byte[] key, boolean shared) {
         if (!shared) {
             held.remove(key);
             return;
@@ -72,10 +142,7 @@ public final class KeyLatches {
      * first.
      */
     public boolean hides(byte[] key, long readTs) {
-        if (held.isEmpty()) {
-            return false;
-        }
-        Latch latch = held.get(key);
+        Latch latch = find(key);
         return latch != null && latch.exclusive != null && latch.exclusive.commitTs <= readTs;
     }
 
@@ -89,20 +156,27 @@ public final class KeyLatches {
      * timestamp.
      */
     public byte[] firstHiding(byte[] start, byte[] end, long readTs, long ownStartTs) {
-        if (held.isEmpty()) {
-            return null;
-        }
-        var range = end == null || end.length == 0 ? held.tailMap(start, true) : held.subMap(start, true, end, false);
-        for (var entry : range.entrySet()) {
-            Hold hold = entry.getValue().exclusive;
-            if (hold != null && hold.commitTs <= readTs && hold.startTs != ownStartTs) {
-                return entry.getKey();
+        byte[] first = null;
+        byte[] bound = end == null || end.length == 0 ? null : end;
+        for (Run run : runs) {
+            byte[] key = run.latch.hides(readTs, ownStartTs) ? run.ceiling(start) : null;
+            if (key != null && (bound == null || Arrays.compareUnsigned(key, bound) < 0)) {
+                first = key;
+                bound = key;
             }
         }
-        return null;
+        if (!held.isEmpty()) {
+            for (var entry : (bound == null ? held.tailMap(start) : held.subMap(start, bound)).entrySet()) {
+                if (entry.getValue().hides(readTs, ownStartTs)) {
+                    return entry.getKey();
+                }
+            }
+        }
+        return first;
     }
 
     void clear() {
         held.clear();
+        runs.clear();
     }
 }

@@ -159,6 +159,7 @@ final class PrewriteCommand {
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
         BitSet areNew = txn.reader().findNewKeys(keys);
+        boolean areUnlocked = txn.reader().areUnlocked(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
@@ -173,7 +174,7 @@ final class PrewriteCommand {
             }
             boolean shared = keys.get(i).shared();
             // Most keys have no lock of any kind, which a single lookup shows.
-            boolean mayBeLocked = shared || MvccCommands.anyLock(data, key);
+            boolean mayBeLocked = !areUnlocked && (shared || MvccCommands.anyLock(data, key));
             LockRecord own = mayBeLocked ? MvccCommands.ownLock(data, key, startTs, shared) : null;
             if (own == null) {
                 remaining.add(new Write(mutation, newest, mayBeLocked));
@@ -273,7 +274,7 @@ final class PrewriteCommand {
             minCommitTs = Math.max(minCommitTs, txn.maxTs() + 1);
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
-        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        txn.latches.acquire(keys, hold);
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (Write write : remaining) {
             MvccCommands.prewrite(write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, writes);
@@ -287,7 +288,7 @@ final class PrewriteCommand {
      */
     private void lockForAsyncCommit() {
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        txn.latches.acquire(keys, hold);
         long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(txn.maxTs());
         hold.commitTs = store.failPoints().hit("async-latches-invisible") ? KeyLatches.INVISIBLE : minCommitTs;
         byte[] primary = request.getPrimary().toByteArray();
@@ -308,7 +309,7 @@ final class PrewriteCommand {
         // The latches are acquired before max_ts is read. So a local reader finds the latches, or has raised max_ts
         // before.
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
-        keys.forEach(key -> txn.latches.acquire(key.key(), hold, key.shared()));
+        txn.latches.acquire(keys, hold);
         long commitTs = commitTs(txn.maxTs());
         ReadValidation.Verdict verdict = validation.validate(request, commitTs);
         if (verdict != ReadValidation.Verdict.UNCHANGED) {

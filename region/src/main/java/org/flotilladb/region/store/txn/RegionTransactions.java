@@ -107,7 +107,7 @@ public final class RegionTransactions {
     }
 
     public void unlatch(List<LatchedKey> keys) {
-        keys.forEach(held -> latches.release(held.key(), held.shared()));
+        latches.release(keys);
     }
 
     public void unlock(List<LatchedKey> keys, long startTs) {
