@@ -178,8 +178,7 @@ public final class TransactionCommitter {
     /** The keys in the Region of the primary get no locks, which saves two of the three writes for each of them. */
     private CompletableFuture<Void> bulk(Map<Route, List<Mutation>> groups) {
         Route last = groups.keySet().stream()
-                .filter(route -> groups.get(route).stream()
-                        .anyMatch(each -> each.getKey().equals(primary)))
+                .filter(route -> route.contains(primary.toByteArray()))
                 .findFirst()
                 .orElseThrow();
         List<Mutation> others = new ArrayList<>();

@@ -231,7 +231,8 @@ final class BlockCache {
             if (slot != null && to > from) {
                 change(slot, changes.subList(from, to));
             } else {
-                to++;
+                BlockSlot next = slots.above(changes.get(from).key());
+                to = next == null ? changes.size() : endWithin(changes, from, new KeySpan(BlockRow.NONE, next.start()));
             }
         }
         evict();
