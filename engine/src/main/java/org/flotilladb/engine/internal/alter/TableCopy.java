@@ -79,7 +79,7 @@ final class TableCopy {
                 int first = written;
                 batches.runPaced((transaction, next, maxKeys) -> {
                     transaction.owns(next.hiddenPrefixes);
-                    lastWritten = entries.write(transaction, first, maxKeys);
+                    lastWritten = entries.write(transaction::put, first, maxKeys);
                     if (lastWritten == entries.size()) {
                         advance(next, rowsDone, from);
                     }
