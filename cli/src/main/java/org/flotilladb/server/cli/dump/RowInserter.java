@@ -48,7 +48,7 @@ final class RowInserter implements AutoCloseable {
     /**
      * The rows of a batch have the same shape.
      *
-     * @param values a question mark or an expression for each column
+     * @param values for each column a question mark, an expression, or null if the rows omit it
      */
     private record RowShape(DumpTable table, Rules rules, List<DumpColumn> columns, List<String> values) {}
 
@@ -60,7 +60,7 @@ final class RowInserter implements AutoCloseable {
 
     void add(DumpTable table, Rules rules, List<DumpColumn> columns, List<DumpValue> row, long line)
             throws SQLException {
-        RowShape next = new RowShape(table, rules, new ArrayList<>(row.size()), new ArrayList<>(row.size()));
+        RowShape next = new RowShape(table, rules, columns, new ArrayList<>(row.size()));
         List<Object> parameters = new ArrayList<>(row.size());
         boolean hasIdentity = false;
         long rowBytes = 0;
@@ -69,11 +69,11 @@ final class RowInserter implements AutoCloseable {
             DumpValue value = row.get(i);
             boolean numbered = column.identity != null && asksForNumber(value, rules);
             if (column.computed || numbered || value.kind() == DumpValue.Kind.DEFAULT) {
+                next.values().add(null);
                 continue;
             }
             hasIdentity |= column.identity != null;
             rowBytes += value.sizeBytes();
-            next.columns().add(column);
             if (value.kind() == DumpValue.Kind.EXPRESSION) {
                 next.values().add(ExpressionTranslator.translateToRun(value.expression(), schema, line));
             } else {
@@ -122,12 +122,19 @@ final class RowInserter implements AutoCloseable {
 
     private static Insert insert(RowShape shape) {
         DumpTable table = shape.table();
-        if (shape.columns().isEmpty()) {
+        List<String> names = new ArrayList<>();
+        List<String> values = new ArrayList<>();
+        boolean overrides = false;
+        for (int i = 0; i < shape.values().size(); i++) {
+            if (shape.values().get(i) != null) {
+                names.add(shape.columns().get(i).name);
+                values.add(shape.values().get(i));
+                overrides |= "ALWAYS".equals(shape.columns().get(i).identity);
+            }
+        }
+        if (names.isEmpty()) {
             return new Insert("INSERT INTO " + table.name.sql() + " ()", "()");
         }
-        List<String> names = new ArrayList<>();
-        shape.columns().forEach(column -> names.add(column.name));
-        List<String> values = new ArrayList<>(shape.values());
         boolean merges = shape.rules().replaces()
                 && (table.primaryKey() == null
                         ? table.hasExistingKey
@@ -141,7 +148,6 @@ final class RowInserter implements AutoCloseable {
                 }
             }
         }
-        boolean overrides = shape.columns().stream().anyMatch(column -> "ALWAYS".equals(column.identity));
         return new Insert(
                 (merges ? "MERGE INTO " : "INSERT INTO ")
                         + table.name.sql()

@@ -331,6 +331,15 @@ class DumpLoaderTest {
     }
 
     @Test
+    void timesMayHaveHalvesOfTheDayOrUtc() throws Exception {
+        load("postgresql", """
+                CREATE TABLE t (a timestamp, b timestamptz);
+                INSERT INTO t VALUES ('2024-01-02 1:05 PM', '2024-01-02 03:04:05 UTC');
+                """);
+        assertEquals("2024-01-02 13:05:00|2024-01-02 03:04:05+00", run("SELECT * FROM t"));
+    }
+
+    @Test
     void defaultHasTheTimeZoneOfTheDump() throws Exception {
         load("mysql", """
                 SET TIME_ZONE='+09:30';

@@ -38,6 +38,13 @@ class ImportCommandTest extends TransferFixture {
     }
 
     @Test
+    void booleanColumnAcceptsTheWordsOfDatabases() throws Exception {
+        execute("CREATE TABLE t (id INT PRIMARY KEY, b BOOLEAN)");
+        succeeds("import", file("t.csv", "id,b\n1,on\n2,OFF\n3,t\n4,no\n"));
+        assertEquals(List.of("TRUE", "FALSE", "TRUE", "FALSE"), rows("SELECT b FROM t ORDER BY id"));
+    }
+
+    @Test
     void headersStayNames() throws Exception {
         succeeds("import", file("t.csv", "\"a\"\");DROP_TABLE\",select,Select\n1,2,3\n"));
         assertEquals(List.of("1|2|3"), rows("SELECT \"A\"\");DROP_TABLE\", \"SELECT\", select_2 FROM t"));
