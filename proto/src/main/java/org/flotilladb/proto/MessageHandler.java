@@ -18,6 +18,14 @@ public interface MessageHandler {
     /** A request. The handler must call the responder exactly once, at any time and on any thread. */
     void onRequest(Envelope request, Responder responder);
 
+    /** Returns the handler for the requests of one accepted connection. */
+    default MessageHandler forConnection(AccessRights rights) {
+        return this;
+    }
+
+    /** Called on the handler of a connection after its last request. */
+    default void onClose() {}
+
     /** Sends the response to one request. */
     @FunctionalInterface
     interface Responder {

@@ -13,6 +13,8 @@ import org.flotilladb.proto.MessageTransport.Failure;
 public final class ClientHandshake implements HandshakePolicy {
     private final AtomicReference<Known> cluster = new AtomicReference<>();
 
+    private volatile boolean hasSqlAtNode;
+
     /** @param address of the node that sent the id */
     private record Known(long clusterId, String address) {}
 
@@ -20,6 +22,16 @@ public final class ClientHandshake implements HandshakePolicy {
     public long clusterId() {
         Known known = cluster.get();
         return known == null ? 0 : known.clusterId;
+    }
+
+    /** Whether a node has said at the login that the user gets no keys. */
+    public boolean hasSqlAtNode() {
+        return hasSqlAtNode;
+    }
+
+    @Override
+    public void welcomed(Handshake remote) {
+        hasSqlAtNode = remote.getLogin().getSqlAtNode();
     }
 
     @Override

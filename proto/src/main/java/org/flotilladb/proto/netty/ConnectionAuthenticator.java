@@ -2,7 +2,7 @@ package org.flotilladb.proto.netty;
 
 import java.net.InetAddress;
 import java.util.function.Consumer;
-import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 
@@ -50,14 +50,5 @@ public interface ConnectionAuthenticator {
         public static Outcome accepted(Login reply, AccessRights rights) {
             return new Outcome(reply, null, rights);
         }
-    }
-
-    /** What the other side of a connection may do. Called on event loops, and must not block. */
-    interface AccessRights {
-        /** Everything. */
-        AccessRights ALL = request -> null;
-
-        /** Returns why a request is not permitted, or null if it is. */
-        String rejectionReason(Envelope request);
     }
 }

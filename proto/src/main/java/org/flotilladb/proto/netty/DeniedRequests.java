@@ -6,12 +6,21 @@ import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.SessionResponse;
+import org.flotilladb.proto.SqlFailure;
 
 /** Answers requests for which the user of a connection has no rights. */
 final class DeniedRequests {
     private DeniedRequests() {}
 
     static Envelope response(Envelope request, String reason) {
+        if (request.hasSessionRequest()) {
+            return Envelope.newBuilder()
+                    .setSessionResponse(SessionResponse.newBuilder()
+                            .setFailure(
+                                    SqlFailure.newBuilder().setMessage(reason).setState("42501")))
+                    .build();
+        }
         return response(
                 request,
                 RegionError.newBuilder()

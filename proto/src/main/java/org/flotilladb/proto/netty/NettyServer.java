@@ -24,6 +24,7 @@ import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.SocketException;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -31,10 +32,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.MessageHandler;
-import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
 import org.flotilladb.proto.netty.limit.LoginLimit;
 import org.flotilladb.proto.netty.limit.RequestMemoryLimit;
@@ -206,7 +207,7 @@ public final class NettyServer implements AutoCloseable {
     private static final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
         private final HandshakePolicy policy;
         private final ServerLogin login;
-        private final MessageHandler handler;
+        private MessageHandler handler;
         private final RequestMemoryLimit intake;
         private final Set<String> logged;
         private final NettyThreads threads;
@@ -267,7 +268,7 @@ public final class NettyServer implements AutoCloseable {
             if (remote == null) {
                 shakeHands(context, frame.envelope());
             } else if (frame.id() != 0) {
-                request(context, frame, rejection(frame.envelope(), buffer), sizeBytes);
+                request(context, frame, UnknownRequests.rejection(frame.envelope(), buffer.nioBuffer()), sizeBytes);
             } else if (isNode(remote)) {
                 handler.onMessage(remote, frame.envelope());
             } else {
@@ -275,20 +276,30 @@ public final class NettyServer implements AutoCloseable {
             }
         }
 
-        private Envelope rejection(Envelope request, ByteBuf buffer) throws IOException {
-            String reason = rights.rejectionReason(request);
-            return reason == null
-                    ? UnknownRequests.rejection(request, buffer.nioBuffer())
-                    : DeniedRequests.response(request, reason);
+        private Envelope denial(Envelope request, String reason) {
+            Envelope denial = DeniedRequests.response(request, reason);
+            return rights.hasShrunk() ? denial.toBuilder().setLoginEnded(reason).build() : denial;
         }
 
-        /** @param rejection the error response if the request has unknown fields or is not permitted; or null */
-        private void request(ChannelHandlerContext context, Frame frame, Envelope rejection, long sizeBytes) {
+        /** @param unknown the error response if the request has unknown fields; or null */
+        private void request(ChannelHandlerContext context, Frame frame, Envelope unknown, long sizeBytes) {
             inFlight.incrementAndGet();
             inFlightBytes.addAndGet(sizeBytes);
             intake.take(sizeBytes);
             regulate(context);
             reportProgressLater(context);
+            CompletableFuture<?> pending = rights.pending(frame.envelope());
+            if (pending == null) {
+                dispatch(context, frame, unknown, sizeBytes);
+            } else {
+                var unused = pending.whenCompleteAsync(
+                        (current, failure) -> dispatch(context, frame, unknown, sizeBytes), context.executor());
+            }
+        }
+
+        private void dispatch(ChannelHandlerContext context, Frame frame, Envelope unknown, long sizeBytes) {
+            String reason = rights.rejectionReason(frame.envelope());
+            Envelope rejection = reason == null ? unknown : denial(frame.envelope(), reason);
             if (rejection != null) {
                 answer(context, frame.id(), rejection, sizeBytes);
                 return;
@@ -368,6 +379,9 @@ public final class NettyServer implements AutoCloseable {
         @Override
         public void channelInactive(ChannelHandlerContext context) {
             login.end();
+            if (remote != null) {
+                handler.onClose();
+            }
         }
 
         @Override
@@ -491,6 +505,7 @@ public final class NettyServer implements AutoCloseable {
                 pacer = FramePacer.ofServer();
                 context.pipeline().addBefore(context.name(), null, pacer);
             }
+            handler = handler.forConnection(rights);
             remote = handshake;
             FrameCodec.welcome(context.pipeline());
             policy.welcomed(remote);

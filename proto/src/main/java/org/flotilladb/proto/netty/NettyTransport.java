@@ -32,6 +32,7 @@ public final class NettyTransport implements MessageTransport {
     private final AtomicLong ids = new AtomicLong();
     private final MessageGroup.Destination together = writes -> write(() -> writes.forEach(Runnable::run));
     private volatile boolean closed;
+    private volatile String loginEnd;
 
     /** Opens connections without encryption. */
     public NettyTransport(NettyThreads threads, HandshakePolicy policy, Runnable onClose) {
@@ -146,8 +147,18 @@ public final class NettyTransport implements MessageTransport {
         return security.beginLogin();
     }
 
+    /** Why a node no longer accepts the login of this transport, or null. */
+    public String loginEnd() {
+        return loginEnd;
+    }
+
     /** Passes a response to its handler. */
     void deliver(ResponseHandler handler, Envelope response) {
+        if (!response.getLoginEnded().isEmpty()) {
+            loginEnd = response.getLoginEnded();
+            report(handler, new Failure(Failure.Kind.CLOSED, loginEnd));
+            return;
+        }
         try {
             handler.onResponse(response);
         } catch (VirtualMachineError e) {

@@ -113,7 +113,7 @@ public final class Transaction {
         return page;
     }
 
-    boolean isOver() {
+    public boolean isOver() {
         return ended;
     }
 
@@ -284,7 +284,7 @@ public final class Transaction {
         }
     }
 
-    private synchronized void start(long ts, long atNs) {
+    synchronized void start(long ts, long atNs) {
         startTs = ts;
         startedNs = atNs;
         if (!ended) {
@@ -529,7 +529,7 @@ public final class Transaction {
      * The timestamp above which a version from another transaction conflicts with a write of this statement; 0 for the
      * start timestamp.
      */
-    private synchronized long writeTs() {
+    synchronized long writeTs() {
         if (late != null) {
             return LateTimestamps.PENDING;
         }

@@ -238,6 +238,11 @@ public final class WriteBuffer {
         }
     }
 
+    /** Gives an unused key a version at the commit, which no read returns. */
+    public void touch(byte[] key, long forUpdateTs) {
+        write(key, MutationKind.LOCK, null, forUpdateTs);
+    }
+
     public void lockShared(byte[] key, long forUpdateTs) {
         Change before = before(key);
         if (before == null) {
