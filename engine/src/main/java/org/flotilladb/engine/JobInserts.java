@@ -34,6 +34,11 @@ public interface JobInserts {
      */
     record RefusedRow(int index, SQLException cause) {}
 
+    /** The rows of one statement share H2's costs for a statement. */
+    static int rowsPerStatement(int columns) {
+        return Math.max(1, 500 / Math.max(1, columns));
+    }
+
     /**
      * Runs one transaction. The session must be in autocommit mode.
      *

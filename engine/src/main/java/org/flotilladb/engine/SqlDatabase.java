@@ -14,7 +14,15 @@ public interface SqlDatabase extends AutoCloseable {
     SqlSession connect(String user, char[] password, Map<String, String> settings) throws SQLException;
 
     /** Opens a session without a password. The cluster has verified the certificate of the user. */
-    SqlSession connectAuthenticated(String user, Map<String, String> settings) throws SQLException;
+    default SqlSession connectAuthenticated(String user, Map<String, String> settings) throws SQLException {
+        return connectByHash(user, null, settings);
+    }
+
+    /** @param passwordHash H2's hash of the user name in upper case and the password; null as for {@link #connectAuthenticated} */
+    MovableSession connectByHash(String user, byte[] passwordHash, Map<String, String> settings) throws SQLException;
+
+    /** Opens a session for the {@link MovableSession#login} of an earlier one, unless its user or its database was dropped. */
+    MovableSession resume(byte[] login, Map<String, String> settings) throws SQLException;
 
     String name();
 

@@ -1,36 +1,55 @@
 package org.flotilladb.engine.factory;
 
 import java.sql.SQLException;
+import java.util.Locale;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /**
  * The settings of a cluster that the key space stores, beside the names of databases. The Placement Driver has the other settings. Every client
- * reads them, and the administrators of the cluster change them. Safe for many threads.
+ * with keys reads them, and the administrators of the cluster change them. Safe for many threads.
  */
-public final class ClusterSettings {
-    /** The name of the setting that allows SQL to run Java code and to access files in a protected cluster. */
-    public static final String ALLOW_JAVA = "allow_java";
+public enum ClusterSettings {
+    /** SQL may run Java code and access files in a protected cluster. */
+    ALLOW_JAVA,
+    /** Only the administrators of a database may read and write its keys. */
+    ENFORCE_RIGHTS;
 
-    private ClusterSettings() {}
-
-    /** The key of {@link #ALLOW_JAVA}. */
-    public static byte[] allowJavaKey() {
-        return CatalogKeys.allowsJava();
+    public String settingName() {
+        return name().toLowerCase(Locale.ROOT);
     }
 
-    public static boolean allowsJava(KeySpace keySpace) {
-        return FeatureGuard.isAllowed(keySpace);
+    public byte[] key() {
+        return this == ALLOW_JAVA ? CatalogKeys.allowsJava() : CatalogKeys.enforcesRights();
+    }
+
+    public boolean isOn(KeySpace keySpace) {
+        return new AutonomousTransactions(keySpace).read(reader -> StoredNumber.of(reader.get(key()))) != 0;
     }
 
     /** Durable on return. Other processes follow at their next timestamp. */
-    public static void setAllowsJava(KeySpace keySpace, boolean allowed) {
-        FeatureGuard.setAllowed(keySpace, allowed);
+    public void set(KeySpace keySpace, boolean isOn) {
+        new AutonomousTransactions(keySpace).run(transaction -> {
+            transaction.put(key(), StoredNumber.toBytes(isOn ? 1 : 0));
+            return 0;
+        });
+        keySpace.raiseCatalogEpoch();
     }
 
-    /** Throws if the key space is protected and does not allow Java code. The message names the feature. */
+    /** Whether SQL in this process may run Java code and access files. */
+    public static boolean allowsJava(KeySpace keySpace) {
+        return !keySpace.isProtected() || ALLOW_JAVA.isOn(keySpace);
+    }
+
+    /** Throws unless {@link #allowsJava}. The message names the feature. */
     public static void checkJavaAllowed(KeySpace keySpace, String feature) throws SQLException {
         new FeatureGuard(keySpace).checkAllowed(feature);
+    }
+
+    public static SQLException javaNotAllowed(String feature) {
+        return FeatureGuard.notAllowedInCluster(feature);
     }
 }

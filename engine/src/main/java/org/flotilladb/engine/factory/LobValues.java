@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
 import org.flotilladb.engine.internal.lob.SpooledLob;
+import org.flotilladb.engine.internal.lob.TemporaryFile;
+import org.h2.store.DataHandler;
 import org.h2.value.ValueBlob;
 import org.h2.value.ValueClob;
 
@@ -16,6 +18,16 @@ public final class LobValues {
     public static final int MAX_MEMORY_BYTES = SpooledLob.MAX_MEMORY_BYTES;
 
     private LobValues() {}
+
+    /** Creates LOBs for a session of H2 that has no database. */
+    public static DataHandler handler() {
+        return SpooledLob.HANDLER;
+    }
+
+    /** The size of the temporary files of this process, also of those for large results. */
+    public static long temporaryBytes() {
+        return TemporaryFile.allBytes();
+    }
 
     /**
      * Reads a stream of bytes.

@@ -53,6 +53,11 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** Whether a node runs SQL on this key space for clients. It is then protected, whatever the administrators allow. */
+    default boolean servesSessions() {
+        return false;
+    }
+
     /**
      * Reports a DDL statement or a grant to the audit log of the cluster, if it has one. Never throws.
      *

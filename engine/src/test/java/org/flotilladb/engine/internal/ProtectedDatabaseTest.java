@@ -19,7 +19,7 @@ import java.sql.Statement;
 import java.sql.Types;
 import java.util.UUID;
 import org.flotilladb.engine.SqlSession;
-import org.flotilladb.engine.internal.guard.FeatureGuard;
+import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.memory.MemoryKeySpace;
 import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
@@ -158,11 +158,11 @@ class ProtectedDatabaseTest {
         fixture.cluster.protect();
         SqlSession session = fixture.session();
         assertEquals("42501", fails(session, ALIAS).getSQLState());
-        FeatureGuard.setAllowed(administrator, true);
+        ClusterSettings.ALLOW_JAVA.set(administrator, true);
         run(session, ALIAS);
         check(session, "SELECT TWICE(2)", "4");
         check(fixture.session(), "SELECT TWICE(2)", "4");
-        FeatureGuard.setAllowed(administrator, false);
+        ClusterSettings.ALLOW_JAVA.set(administrator, false);
         assertEquals("42501", fails(session, "CALL FILE_READ('x')").getSQLState());
         assertEquals("42501", assertThrows(SQLException.class, fixture::session).getSQLState());
     }
@@ -192,9 +192,9 @@ class ProtectedDatabaseTest {
         assertEquals("42501", e.getSQLState(), e::toString);
         assertTrue(e.getMessage().startsWith("CREATE TRIGGER is not allowed"), e.getMessage());
         assertEquals(before, CountingTrigger.instances);
-        FeatureGuard.setAllowed(administrator, true);
+        ClusterSettings.ALLOW_JAVA.set(administrator, true);
         run(fixture.session(), "DROP TRIGGER G");
-        FeatureGuard.setAllowed(administrator, false);
+        ClusterSettings.ALLOW_JAVA.set(administrator, false);
         check(fixture.session(), "SELECT COUNT(*) FROM T", "0");
     }
 
@@ -214,7 +214,7 @@ class ProtectedDatabaseTest {
         assertFalse(query(session, "SELECT LENGTH(CAST(O AS VARBINARY)) FROM T").isEmpty());
         SQLException e = assertThrows(SQLException.class, () -> object(session));
         assertTrue(e.getMessage().contains("Deserialization of JAVA_OBJECT is not allowed"), e.getMessage());
-        FeatureGuard.setAllowed(administrator, true);
+        ClusterSettings.ALLOW_JAVA.set(administrator, true);
         assertEquals(object, object(session));
     }
 

@@ -56,7 +56,7 @@ class ReferencePageTest {
     @Test
     void pageListsTheSqlStates() throws Exception {
         Set<String> states = new TreeSet<>();
-        for (String module : new String[] {"engine", "driver"}) {
+        for (String module : new String[] {"engine", "driver", "server"}) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src/main/java/org/flotilladb"))) {
                 for (Path file :
                         files.filter(each -> each.toString().endsWith(".java")).toList()) {

@@ -19,6 +19,7 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
+import org.h2.engine.Right;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
@@ -80,6 +81,14 @@ public final class FlotillaFunctions {
             return result;
         }
         KeySpaceTable table = table(connection, tableName);
+        try {
+            // The bounds of Regions are values of the table.
+            ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession())
+                    .getUser()
+                    .checkTableRight(table, Right.SELECT);
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
         byte[] prefix = CatalogKeys.tablePrefix(table.mirror().databaseId(), table.physicalId());
         try {
             for (KeyRange range : table.mirror().keySpace().ranges(prefix, KeyBytes.after(prefix))) {

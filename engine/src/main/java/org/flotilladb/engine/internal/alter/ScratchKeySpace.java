@@ -88,6 +88,11 @@ final class ScratchKeySpace implements KeySpace {
     }
 
     @Override
+    public boolean servesSessions() {
+        return real.servesSessions();
+    }
+
+    @Override
     public void split(byte[] key) {
         real.split(key);
     }

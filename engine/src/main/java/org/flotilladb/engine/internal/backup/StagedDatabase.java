@@ -46,8 +46,7 @@ public final class StagedDatabase {
         long number = commit(target, transaction -> {
             checkEmpty(transaction, target);
             dropStaged(transaction, target);
-            long next = StoredNumber.of(transaction.get(CatalogKeys.nextDatabase())) + 1;
-            transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));
+            long next = DatabaseDirectory.takeNumber(transaction);
             transaction.put(CatalogKeys.restore(target.database()), StoredNumber.toBytes(next));
             return next;
         });

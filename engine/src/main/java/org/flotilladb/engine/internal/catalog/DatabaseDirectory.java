@@ -31,6 +31,16 @@ public final class DatabaseDirectory {
         this.transactions = new AutonomousTransactions(keySpace);
     }
 
+    /** Returns the number for a new database. A cluster without earlier databases has no earlier clients, so it enforces rights. */
+    public static long takeNumber(KeyTransaction transaction) {
+        long next = StoredNumber.of(transaction.get(CatalogKeys.nextDatabase())) + 1;
+        transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));
+        if (next == 1) {
+            transaction.put(CatalogKeys.enforcesRights(), StoredNumber.toBytes(1));
+        }
+        return next;
+    }
+
     /** The names of all databases, the oldest first. */
     public List<String> names() {
         return new ArrayList<>(namesByNumber().values());

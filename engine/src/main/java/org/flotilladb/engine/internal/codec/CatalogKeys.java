@@ -58,6 +58,11 @@ public final class CatalogKeys {
         return new KeyBytes().add(META).add(0).add('j').toBytes();
     }
 
+    /** The key of the setting that keeps users other than administrators from the keys of their database. */
+    public static byte[] enforcesRights() {
+        return meta(0, 'e').toBytes();
+    }
+
     /** The key of the number of a dropped database with this name, until its keys are removed. */
     public static byte[] droppedDatabase(String name) {
         return meta(0, 'x').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();

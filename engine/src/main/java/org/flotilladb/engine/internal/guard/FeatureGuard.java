@@ -2,22 +2,20 @@ package org.flotilladb.engine.internal.guard;
 
 import java.sql.SQLException;
 import org.flotilladb.engine.NearestWord;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.TransactionMode;
 import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 
 /**
  * Rejects features that run Java code, access files or open connections, in a protected key space whose administrators have not allowed them.
- * The rules also apply to administrators. The process of the client runs this check, because servers do not parse SQL. Safe for many threads.
+ * The rules also apply to administrators. The process that runs the session makes this check. Safe for many threads.
  */
 public final class FeatureGuard {
-    private static final long LOCK_TIMEOUT_MS = 5000;
 
     private final KeySpace keySpace;
     /** The epoch of the catalog at which the features were allowed, or null. */
@@ -47,13 +45,23 @@ public final class FeatureGuard {
         }
     }
 
-    private static SQLException notAllowed(String feature) {
-        return new SQLException(
-                feature
-                        + " is not allowed in this cluster, because it could run Java code or access files of its clients. An"
-                        + " administrator of the cluster can allow it: ./flotilla cluster HOST:PORT set allow_java true",
-                "42501",
-                ErrorCode.ACCESS_DENIED_TO_CLASS_1);
+    private SQLException notAllowed(String feature) {
+        return keySpace.servesSessions()
+                ? refusal(
+                        feature
+                                + " is not allowed in a session at a node, because it could run Java code or access files"
+                                + " of the node. It needs SQL_AT=CLIENT, and in a cluster that other machines can reach allow_java")
+                : notAllowedInCluster(feature);
+    }
+
+    public static SQLException notAllowedInCluster(String feature) {
+        return refusal(feature
+                + " is not allowed in this cluster, because it could run Java code or access files of its clients. An"
+                + " administrator of the cluster can allow it: ./flotilla cluster HOST:PORT set allow_java true");
+    }
+
+    private static SQLException refusal(String message) {
+        return new SQLException(message, "42501", ErrorCode.ACCESS_DENIED_TO_CLASS_1);
     }
 
     private static SQLException unknown(FeatureRules.Refusal refusal) {
@@ -68,13 +76,16 @@ public final class FeatureGuard {
 
     /** Each change of the setting raises the epoch of the catalog, so most calls need no request. */
     private boolean isAllowed() throws SQLException {
+        if (keySpace.servesSessions()) {
+            return false;
+        }
         try {
             long epochBefore = keySpace.catalogEpoch(false);
             Long known = allowedAtEpoch;
             if (known != null && known == epochBefore) {
                 return true;
             }
-            boolean allowed = isAllowed(keySpace);
+            boolean allowed = readSetting();
             allowedAtEpoch = allowed ? epochBefore : null;
             return allowed;
         } catch (KeySpaceException e) {
@@ -89,29 +100,9 @@ public final class FeatureGuard {
         }
     }
 
-    /** Reads the setting of the cluster. */
-    public static boolean isAllowed(KeySpace keySpace) {
-        KeyTransaction reader = begin(keySpace);
-        try {
-            return StoredNumber.of(reader.get(CatalogKeys.allowsJava())) != 0;
-        } finally {
-            reader.rollback();
-        }
-    }
-
-    /** Changes the setting of the cluster. A cluster with certificates accepts this from its administrators only. */
-    public static void setAllowed(KeySpace keySpace, boolean allowed) {
-        KeyTransaction writer = begin(keySpace);
-        try {
-            writer.put(CatalogKeys.allowsJava(), StoredNumber.toBytes(allowed ? 1 : 0));
-            writer.commit();
-        } finally {
-            writer.rollback();
-        }
-        keySpace.raiseCatalogEpoch();
-    }
-
-    private static KeyTransaction begin(KeySpace keySpace) {
-        return keySpace.begin(new TransactionMode(TransactionMode.Isolation.SNAPSHOT, false, LOCK_TIMEOUT_MS));
+    private boolean readSetting() {
+        return new AutonomousTransactions(keySpace)
+                        .read(reader -> StoredNumber.of(reader.get(CatalogKeys.allowsJava())))
+                != 0;
     }
 }

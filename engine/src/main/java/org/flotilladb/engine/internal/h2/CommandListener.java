@@ -45,7 +45,7 @@ public final class CommandListener implements DatabaseEventListener {
         if (state == STATE_STATEMENT_START) {
             starts(running, sql);
         } else if (running != null && state == STATE_STATEMENT_END && running.sql == sql) {
-            running.end();
+            running.succeeded();
         } else if (running != null && state == STATE_STATEMENT_PROGRESS) {
             running.produced(rows);
         }

@@ -21,6 +21,8 @@ public enum H2Fields {
     SESSION_USER("user"),
     SESSION_OF_THREAD("THREAD_LOCAL_SESSION"),
     CURRENT_SEQUENCE_VALUES("currentValueFor"),
+    SAVEPOINTS("savepoints"),
+    ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd"),
     STATEMENT_DATA_ID("statementModificationDataId"),
     LOB_STORAGE("lobStorage"),
     SOURCE_COMPILER("compiler"),

@@ -57,6 +57,9 @@ public final class RunningCommand {
 
     /** For the bottom: null unless its statement is a query that runs no other statements and has no effects. */
     private QueryRunner reader;
+    /** For the bottom: whether H2 must leave the commit of a successful statement in autocommit mode to the caller. */
+    private boolean defersCommit;
+
     /** For the bottom: the rows after which a query is cancelled. */
     private long maxRows = Long.MAX_VALUE;
 
@@ -267,6 +270,18 @@ public final class RunningCommand {
     /** Declares that the next statement of this thread's call only reads, and what runs it. Null if it may do more. */
     public static void setReader(QueryRunner reader) {
         INNERMOST.get().reader = reader;
+    }
+
+    /** Lets the next statement of this thread's call switch autocommit off when it has succeeded, before H2 commits. */
+    public static void deferCommit(boolean defers) {
+        INNERMOST.get().defersCommit = defers;
+    }
+
+    void succeeded() {
+        if (outer != null && outer.defersCommit) {
+            session.setAutoCommit(false);
+        }
+        end();
     }
 
     QueryRunner reader() {

@@ -27,16 +27,11 @@ final class LobContent implements DataHandler, LobStorageInterface {
      */
     private static final int SOME_TABLE = 0;
 
-    /** Opens a stream at the first byte. */
-    interface Source {
-        InputStream open() throws IOException;
-    }
-
-    private final Source source;
+    private final SpooledLob.LobStream source;
     private final StoredLob stored;
 
     /** @param stored null for a value that belongs to no row */
-    LobContent(Source source, StoredLob stored) {
+    LobContent(SpooledLob.LobStream source, StoredLob stored) {
         this.source = source;
         this.stored = stored;
     }

@@ -9,8 +9,10 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
+import org.h2.store.DataHandler;
 import org.h2.value.ValueBlob;
 import org.h2.value.ValueClob;
+import org.h2.value.ValueLob;
 
 /**
  * Holds a LOB that belongs to no row yet: a parameter, or the result of a function. A stream can be read only once, but
@@ -24,6 +26,8 @@ public final class SpooledLob {
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int FIRST_BYTES = 8 << 10;
     private static final AtomicLong NUMBERS = new AtomicLong();
+
+    public static final DataHandler HANDLER = new LobContent(InputStream::nullInputStream, null);
 
     private final TemporaryFile file;
 
@@ -117,6 +121,21 @@ public final class SpooledLob {
             }
         }
         return spooled.content().clob(number(), spooled.file.sizeBytes(), characters);
+    }
+
+    /**
+     * Returns a value that opens a stream whenever it is read.
+     *
+     * @param characters of a CLOB in UTF-8; -1 for a BLOB
+     */
+    public static ValueLob ofSource(LobStream source, long sizeBytes, long characters) {
+        LobContent content = new LobContent(source, null);
+        return characters < 0 ? content.blob(number(), sizeBytes) : content.clob(number(), sizeBytes, characters);
+    }
+
+    /** Opens a stream at the first byte. */
+    public interface LobStream {
+        InputStream open() throws IOException;
     }
 
     /** Returns an odd negative number for {@link LobContent#blob}; stored LOBs have even ones. */

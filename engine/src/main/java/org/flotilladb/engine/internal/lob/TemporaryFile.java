@@ -53,6 +53,11 @@ public final class TemporaryFile implements AutoCloseable {
         }
     }
 
+    /** The size of all such files of this process. */
+    public static long allBytes() {
+        return ALL_BYTES.get();
+    }
+
     public long sizeBytes() {
         return sizeBytes.get();
     }

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.mirror;
 
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.flotilladb.engine.SqlSession;
@@ -49,11 +50,10 @@ final class DatabaseLogins {
 
     /**
      * @param name in upper case
-     * @param password null if the nodes have verified a certificate of this user
+     * @param hash H2's hash of the name and the password; null if the nodes have verified a certificate of this user
      */
-    SessionUser admit(String name, char[] password) throws SQLException {
-        byte[] hash = password == null ? null : SHA256.getKeyPasswordHash(name, password.clone());
-        boolean isAnonymous = password != null && password.length == 0 && name.isEmpty();
+    SessionUser admit(String name, byte[] hash) throws SQLException {
+        boolean isAnonymous = name.isEmpty() && Arrays.equals(hash, SHA256.getKeyPasswordHash("", new char[0]));
         CatalogUsers users = read();
         boolean isNew = users.byName().isEmpty();
         if (isNew) {

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -30,6 +31,7 @@ import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 import org.h2.engine.Setting;
 import org.h2.message.DbException;
+import org.h2.security.SHA256;
 import org.h2.util.StringUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +46,8 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     /** Opens a session of a user. */
     public interface SessionFactory {
-        SqlSession open(FlotillaDatabase database, SessionUser user, Map<String, String> settings) throws SQLException;
+        MovableSession open(FlotillaDatabase database, SessionUser user, Map<String, String> settings)
+                throws SQLException;
     }
 
     private final AutonomousTransactions transactions;
@@ -128,8 +131,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         if (ifExists) {
             return 0;
         }
-        long next = StoredNumber.of(transaction.get(CatalogKeys.nextDatabase())) + 1;
-        transaction.put(CatalogKeys.nextDatabase(), StoredNumber.toBytes(next));
+        long next = DatabaseDirectory.takeNumber(transaction);
         transaction.insert(key, StoredNumber.toBytes(next));
         return next;
     }
@@ -144,10 +146,11 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** Notes that the name no longer belongs to this database, and returns the error for its sessions. */
     SQLException replaced() {
         replaced = true;
-        return new SQLException(
-                "The database " + name + " was dropped, or a restore has replaced it: open another connection.",
-                "08003",
-                ErrorCode.DATABASE_IS_CLOSED);
+        return new SQLException(whyReplaced(), "08003", ErrorCode.DATABASE_IS_CLOSED);
+    }
+
+    private String whyReplaced() {
+        return "The database " + name + " was dropped, or a restore has replaced it: open another connection.";
     }
 
     @Override
@@ -228,12 +231,20 @@ public final class FlotillaDatabase implements SqlDatabase {
 
     @Override
     public SqlSession connect(String user, char[] password, Map<String, String> sessionSettings) throws SQLException {
-        return logIn(user == null ? "" : user, password == null ? new char[0] : password, sessionSettings);
+        String upper = StringUtils.toUpperEnglish(user == null ? "" : user);
+        byte[] hash = SHA256.getKeyPasswordHash(upper, password == null ? new char[0] : password.clone());
+        return connectByHash(upper, hash, sessionSettings);
     }
 
     @Override
-    public SqlSession connectAuthenticated(String user, Map<String, String> sessionSettings) throws SQLException {
-        return logIn(user, null, sessionSettings);
+    public MovableSession resume(byte[] login, Map<String, String> sessionSettings) throws SQLException {
+        SessionUser user = SessionUser.of(login, id);
+        if (user == null) {
+            throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.CLOSED, whyReplaced()))
+                    .getSQLException();
+        }
+        logins.checkNotDropped(user);
+        return openSession(user, sessionSettings);
     }
 
     /** Opens a session for the job of a user. */
@@ -241,9 +252,11 @@ public final class FlotillaDatabase implements SqlDatabase {
         return openSession(logins.resume(account), Map.of());
     }
 
-    private SqlSession logIn(String user, char[] password, Map<String, String> sessionSettings) throws SQLException {
+    @Override
+    public MovableSession connectByHash(String user, byte[] passwordHash, Map<String, String> sessionSettings)
+            throws SQLException {
         try {
-            return openSession(logins.admit(StringUtils.toUpperEnglish(user), password), sessionSettings);
+            return openSession(logins.admit(StringUtils.toUpperEnglish(user), passwordHash), sessionSettings);
         } catch (DbException e) {
             throw e.getSQLException();
         } catch (KeySpaceException e) {
@@ -251,7 +264,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
     }
 
-    SqlSession openSession(SessionUser user, Map<String, String> sessionSettings) throws SQLException {
+    MovableSession openSession(SessionUser user, Map<String, String> sessionSettings) throws SQLException {
         return sessionFactory.open(this, user, new TreeMap<>(sessionSettings));
     }
 

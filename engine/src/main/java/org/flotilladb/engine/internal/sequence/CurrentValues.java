@@ -1,14 +1,18 @@
 package org.flotilladb.engine.internal.sequence;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.codec.TypedValues;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
 
 /**
- * Copies the values of CURRVAL to another mirror. H2 stores them by its sequence objects, of which each mirror has its
+ * Copies the values of CURRVAL to another mirror or process. H2 stores them by its sequence objects, of which each mirror has its
  * own, and has no method to set them. So this class writes a private field of H2. A test detects if the field changes.
  * Stateless.
  */
@@ -35,5 +39,32 @@ public final class CurrentValues {
             }
         });
         H2Fields.CURRENT_SEQUENCE_VALUES.set(to, copied);
+    }
+
+    @SuppressWarnings("unchecked")
+    public static void write(SessionLocal from, RowWriter out) {
+        Map<Sequence, Value> known = (Map<Sequence, Value>) H2Fields.CURRENT_SEQUENCE_VALUES.get(from);
+        Map<Sequence, Value> values = known == null ? Map.of() : new HashMap<>(known);
+        TypedValues.write(out, from.getLastIdentity(), null);
+        out.number(values.size());
+        values.forEach((sequence, value) -> {
+            out.number(sequence.getId());
+            out.text(sequence.getName());
+            TypedValues.write(out, value, null);
+        });
+    }
+
+    public static void read(RowReader in, SessionLocal to, SequenceBlocks sequences) {
+        to.setLastIdentity(TypedValues.read(in, to, null));
+        WeakHashMap<Sequence, Value> values = new WeakHashMap<>();
+        for (int left = in.count(); left > 0; left--) {
+            Sequence same = sequences.byId((int) in.number());
+            String name = in.text();
+            Value value = TypedValues.read(in, to, null);
+            if (same != null && same.getName().equals(name)) {
+                values.put(same, value);
+            }
+        }
+        H2Fields.CURRENT_SEQUENCE_VALUES.set(to, values);
     }
 }

@@ -9,12 +9,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.ErrorAdvice;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.PreparedPlans;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
@@ -27,6 +29,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.h2.api.ErrorCode;
@@ -39,10 +42,11 @@ import org.h2.util.Utils;
  * The session of a user. The driver calls it, and it hands each statement to a {@link StatementLoop}.
  * Used by one thread at a time, except {@link #cancel}.
  */
-public final class FlotillaSession implements SqlSession {
+public final class FlotillaSession implements MovableSession {
     private static final String PUSHDOWN_SETTING = "PUSHDOWN";
 
     private final FlotillaDatabase database;
+    private final SessionUser login;
     private final String user;
     private final Staleness staleness = new Staleness();
     private final MirrorConnection connection;
@@ -50,11 +54,15 @@ public final class FlotillaSession implements SqlSession {
     /** The last text that {@link #checkFeatures} has allowed, or null. */
     private String allowedSql;
 
+    /** Null after a statement that may have changed it. */
+    private KeptState kept;
+
     private volatile boolean closed;
 
     public FlotillaSession(FlotillaDatabase database, SessionUser user, Map<String, String> settings)
             throws SQLException {
         this.database = database;
+        this.login = user;
         this.user = user.name();
         Map<String, String> h2Settings = new TreeMap<>(settings);
         String age = h2Settings.remove(StalenessFunction.SETTING);
@@ -118,6 +126,9 @@ public final class FlotillaSession implements SqlSession {
         boolean isScript = false;
         try {
             StatementDescription statement = describe(sql, loop);
+            if (!onlyPrepares && connection.gate() != null && statement.mayHaveOtherEffects()) {
+                connection.gate().beforeOtherEffects();
+            }
             isScript = !onlyPrepares && (statement.kind() == Kind.PARTS || statement.kind() == Kind.SCRIPT_FILE);
             T result = isScript ? runScript(sql, statement, work) : loop.run();
             if (!onlyPrepares) {
@@ -133,7 +144,10 @@ public final class FlotillaSession implements SqlSession {
             }
             awaitJobAfter(e);
             throw ErrorAdvice.with(SizeAdvice.with(e, statement), h2Session());
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
         } finally {
+            kept = loop.description() != null && loop.description().onlyReads() ? kept : null;
             call.end();
             connection.statements().statementEnds();
             if (loop.description() != null && loop.description().has(Trait.EXPLAINS_EXECUTION)) {
@@ -244,6 +258,60 @@ public final class FlotillaSession implements SqlSession {
     @Override
     public void checkLogin() throws SQLException {
         connection.checkLogin();
+    }
+
+    // ---- sessions of a node -----------------------------------------------------------------------------------------
+
+    @Override
+    public void useGate(CommitGate gate) {
+        connection.useGate(gate);
+    }
+
+    @Override
+    public boolean inTransaction() {
+        SessionLocal h2 = h2Session();
+        return isClosedByH2()
+                ? connection.hadTransaction()
+                : connection.isTransactionOpen()
+                        || (!h2.getAutoCommit()
+                                && (H2Fields.SAVEPOINTS.get(h2) != null || H2Fields.ENDS_WITH_TRANSACTION.isSet(h2)));
+    }
+
+    @Override
+    public KeptState keptState() {
+        if (kept == null) {
+            kept = SessionSettings.keep(h2Session(), staleness, connection.namedStatements());
+        }
+        return kept;
+    }
+
+    @Override
+    public void restore(KeptState state) throws SQLException {
+        for (String prepare : SessionSettings.restore(state, h2Session(), staleness, mirror().sequences())) {
+            try {
+                // Like any text of the user, it passes the guard.
+                execute(prepare, h2 -> {
+                    try (Statement statement = h2.createStatement()) {
+                        return statement.execute(prepare);
+                    }
+                });
+            } catch (SQLException e) {
+                // As on another mirror, a statement that no longer fits the catalog is dropped.
+                if (SqlSession.endsTransaction(e)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    @Override
+    public byte[] login() {
+        return login.toBytes(database.id());
+    }
+
+    @Override
+    public void throttle(int pauseMs) {
+        h2Session().setThrottle(pauseMs);
     }
 
     // ---- transactions -----------------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.h2.CompositeValues;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
@@ -26,9 +27,6 @@ import org.h2.value.Value;
  */
 final class JobInsertExecutor implements JobInserts {
     private static final int MAX_ATTEMPTS = 10;
-
-    /** The rows of one statement share H2's costs for a statement. */
-    private static final int PARAMETERS_PER_STATEMENT = 500;
 
     /** Only a part that fails runs row by row, with a request for each row. */
     private static final int ROWS_PER_PART = 50;
@@ -128,7 +126,7 @@ final class JobInsertExecutor implements JobInserts {
     }
 
     private static boolean insert(Connection h2, Insert insert, List<Object[]> rows) throws SQLException {
-        int rowsPerStatement = Math.max(1, PARAMETERS_PER_STATEMENT / Math.max(1, rows.get(0).length));
+        int rowsPerStatement = JobInserts.rowsPerStatement(rows.get(0).length);
         int inFullStatements = rows.size() - rows.size() % rowsPerStatement;
         insert(h2, insert, rows.subList(0, inFullStatements), rowsPerStatement);
         insert(h2, insert, rows.subList(inFullStatements, rows.size()), 1);
@@ -141,8 +139,12 @@ final class JobInsertExecutor implements JobInserts {
             return;
         }
         int columns = rows.get(0).length;
-        try (PreparedStatement statement = h2.prepareStatement(insert.sql(rowsPerStatement))) {
-            SessionLocal local = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+        SessionLocal local = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+        String sql = insert.sql(rowsPerStatement);
+        // A comment in a row can give the text for several rows another meaning than the one that the session has
+        // checked.
+        CatalogMirror.of(local).owner().guard().check(sql, local.getDatabase());
+        try (PreparedStatement statement = h2.prepareStatement(sql)) {
             List<Parameter> typed = null;
             int parameter = 0;
             int count = 0;

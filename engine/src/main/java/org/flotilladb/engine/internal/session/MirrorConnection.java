@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.mirror.SessionUser;
 import org.flotilladb.engine.internal.table.SessionState;
+import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.h2.api.ErrorCode;
@@ -35,6 +36,9 @@ final class MirrorConnection {
     private final NamedStatements namedStatements = new NamedStatements();
     private final Staleness staleness;
     private final boolean pushesDown;
+    /** Null unless a node runs the session for a client. */
+    private CommitGate gate;
+
     private CatalogMirror mirror;
     private volatile JdbcConnection h2;
     private SessionLocal session;
@@ -74,9 +78,19 @@ final class MirrorConnection {
         session = (SessionLocal) connection.getSession();
         statements = new KnownStatements(connection);
         mirror.state(session).takeStaleness(staleness);
+        mirror.state(session).useGate(gate);
         if (!pushesDown) {
             mirror.disablePushdown(session);
         }
+    }
+
+    void useGate(CommitGate next) {
+        gate = next;
+        state().useGate(next);
+    }
+
+    CommitGate gate() {
+        return gate;
     }
 
     CatalogMirror mirror() {
@@ -110,6 +124,11 @@ final class MirrorConnection {
 
     boolean isTransactionOpen() {
         return state().inTransaction() || session.hasPendingTransaction();
+    }
+
+    /** Whether a transaction was open after the last statement. */
+    boolean hadTransaction() {
+        return inTransaction;
     }
 
     boolean usesTemporaries() {

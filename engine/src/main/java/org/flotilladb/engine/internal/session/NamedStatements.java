@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -23,6 +24,10 @@ final class NamedStatements {
                 texts.put(name, sql);
             }
         }
+    }
+
+    Collection<String> texts() {
+        return texts.values();
     }
 
     /**

@@ -192,15 +192,29 @@ final class StatementRunner {
         // Only a transaction locks the rows of a subquery with FOR UPDATE.
         boolean locksInWrite =
                 statement.has(Trait.LOCKS_ROWS) && statement.kind() != Kind.QUERY && statement.kind() != Kind.OTHER;
-        return (writesInQuery || locksInWrite) && statement.ddl() == null
-                ? asTransaction(work)
-                : work.run(connection.h2());
+        if ((writesInQuery || locksInWrite) && statement.ddl() == null) {
+            session.setAutoCommit(false);
+            return thenCommit(work);
+        }
+        if (connection.gate() == null || !statement.changesRows()) {
+            return work.run(connection.h2());
+        }
+        return thenCommit(h2 -> {
+            RunningCommand.deferCommit(true);
+            try {
+                return work.run(h2);
+            } finally {
+                RunningCommand.deferCommit(false);
+            }
+        });
     }
 
-    /** If a query that changes data fails, H2 undoes nothing, and commits the changes under autocommit. */
-    private <T> T asTransaction(SqlWork<T> work) throws SQLException {
+    /**
+     * Ends the transaction of a statement in autocommit mode, for which H2's autocommit is switched off. If a query that changes data
+     * fails, H2 would undo nothing, and commit the changes. A gate needs the result before the commit.
+     */
+    private <T> T thenCommit(SqlWork<T> work) throws SQLException {
         SessionLocal session = connection.session();
-        session.setAutoCommit(false);
         boolean committed = false;
         try {
             T result = work.run(connection.h2());
@@ -209,7 +223,9 @@ final class StatementRunner {
             return result;
         } finally {
             try {
-                if (!committed && !connection.mirror().closedByH2()) {
+                if (!committed
+                        && !session.getAutoCommit()
+                        && !connection.mirror().closedByH2()) {
                     connection.h2().rollback();
                 }
             } finally {

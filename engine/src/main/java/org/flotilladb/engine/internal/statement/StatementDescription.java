@@ -99,6 +99,21 @@ public record StatementDescription(
         return false;
     }
 
+    /** Returns whether the text is one INSERT, MERGE, UPDATE or DELETE. */
+    public boolean changesRows() {
+        return kind == Kind.INSERT || kind == Kind.UPDATE || kind == Kind.DELETE;
+    }
+
+    /** Returns whether the statement may have effects that the outcome of one transaction does not show. */
+    public boolean mayHaveOtherEffects() {
+        return ddl != null
+                || kind == Kind.PARTS
+                || kind == Kind.SCRIPT_FILE
+                || kind == Kind.INVALID
+                || has(Trait.CALLS_ADMIN_FUNCTION)
+                || (changesRows() && has(Trait.HAS_EFFECTS));
+    }
+
     /** Returns whether the text is one query that runs no other statements and has no effects. */
     public boolean onlyReads() {
         return kind == Kind.QUERY && needsTimestamp() == null && !has(Trait.PASSES_CONNECTION);

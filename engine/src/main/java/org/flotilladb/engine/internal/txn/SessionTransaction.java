@@ -17,6 +17,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.RowCounts;
+import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
@@ -95,6 +96,7 @@ public abstract class SessionTransaction {
     private final RowCounts rowCounts = new RowCounts();
     private Staleness staleness = new Staleness();
 
+    private @Nullable CommitGate gate;
     private Phase phase = Phase.NONE;
     /** Null in the phase NONE. */
     private @Nullable KeyTransaction keys;
@@ -206,6 +208,10 @@ public abstract class SessionTransaction {
         staleness = ofSession;
     }
 
+    public void useGate(@Nullable CommitGate ofSession) {
+        gate = ofSession;
+    }
+
     /** Returns the numbers of the tables that the transaction creates and drops. */
     public TableNumbers tableNumbers() {
         return tableNumbers;
@@ -226,13 +232,21 @@ public abstract class SessionTransaction {
     /** Takes a timestamp for the next statement, if no transaction is open. */
     public void prepare(SessionLocal session) {
         if (phase == Phase.NONE) {
-            keys = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
-            phase = Phase.PREPARED;
+            beginKeys(session);
         }
         if (isPrepared()) {
             schema.timestampFollows();
             keys().beginStatement();
             start(keys());
+        }
+    }
+
+    private void beginKeys(SessionLocal session) {
+        KeyTransaction begun = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
+        keys = begun;
+        phase = Phase.PREPARED;
+        if (gate != null) {
+            gate.begins(begun);
         }
     }
 
@@ -387,8 +401,7 @@ public abstract class SessionTransaction {
                 ? Reads.EACH_STATEMENT
                 : Reads.SNAPSHOT;
         if (phase == Phase.NONE) {
-            keys = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
-            phase = Phase.PREPARED;
+            beginKeys(session);
         }
         single = session.getAutoCommit();
         statementIsDue = true;
@@ -617,6 +630,7 @@ public abstract class SessionTransaction {
                 keepsMirror = write.fit == MirrorFit.FITS;
                 write = null;
             } else {
+                passGate(ending);
                 commits += ending.mark() > 0 ? 1 : 0;
                 ending.commit();
             }
@@ -642,6 +656,17 @@ public abstract class SessionTransaction {
             }
             tableNumbers.transactionEnds(committed);
             ended(session);
+        }
+    }
+
+    private void passGate(KeyTransaction ending) {
+        try {
+            if (gate != null) {
+                gate.beforeCommit(ending);
+            }
+        } catch (KeySpaceException e) {
+            ending.rollback();
+            throw e;
         }
     }
 
