@@ -150,6 +150,11 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("EPHEMERAL", Boolean.toString(ephemeral));
     }
 
+    /** Sets whether the node of a {@code node:} URL runs sessions for clients in other processes. */
+    public void setServeSessions(boolean serves) {
+        set("SERVE_SESSIONS", Boolean.toString(serves));
+    }
+
     /** Sets the address at which the node of a {@code node:} URL answers HTTP probes, {@code host:port}. */
     public void setHttp(String address) {
         set("HTTP", address);

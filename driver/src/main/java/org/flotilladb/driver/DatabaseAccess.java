@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +21,8 @@ import org.flotilladb.proto.netty.NettyThreads;
  * connections and reads URLs. Safe for use by many threads.
  */
 public final class DatabaseAccess {
+    private static final int MAX_SETTING_CHARS = 4096;
+
     private DatabaseAccess() {}
 
     /**
@@ -63,6 +66,27 @@ public final class DatabaseAccess {
             TimerThread.endWhenIdle();
             NettyThreads.awaitSharedThread();
         }
+    }
+
+    /**
+     * Checks the settings that a client has sent for its session at a node, because H2 runs them as statements.
+     *
+     * @param ofDatabase whether to return those of the database, or those of the session
+     */
+    public static Map<String, String> checkedSettings(Map<String, String> sent, boolean ofDatabase)
+            throws SQLException {
+        Map<UrlSetting, String> settings = new EnumMap<>(UrlSetting.class);
+        for (Map.Entry<String, String> each : sent.entrySet()) {
+            UrlSetting setting = UrlSettings.find(each.getKey());
+            String value = setting.checked(each.getValue());
+            if (value.length() > MAX_SETTING_CHARS
+                    || (setting != UrlSetting.DEFAULT_ESCAPE && (value.contains("(") || value.contains(";")))) {
+                throw UrlSettings.error("In a session at a node, the setting " + setting.key()
+                        + " must be short, and without parentheses and semicolons: use a SET statement.");
+            }
+            settings.put(setting, value);
+        }
+        return UrlSettings.of(settings, ofDatabase ? UrlSetting.Scope.DATABASE : UrlSetting.Scope.SESSION);
     }
 
     /** Whether the URL begins with {@code jdbc:flotilla:}. It may still be invalid. */

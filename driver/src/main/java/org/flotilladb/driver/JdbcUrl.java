@@ -181,7 +181,8 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                 list(UrlSetting.DISCOVER),
                 number(UrlSetting.EXPECT),
                 flag(UrlSetting.EPHEMERAL),
-                text(UrlSetting.HTTP));
+                text(UrlSetting.HTTP),
+                flag(UrlSetting.SERVE_SESSIONS));
     }
 
     private List<String> list(UrlSetting setting) {

@@ -25,6 +25,7 @@ import java.util.List;
  * @param expected the least number of instances that found a cluster by discovery
  * @param ephemeral whether the directory does not outlive the process
  * @param http the address for probes; empty: none
+ * @param servesSessions whether the node runs sessions for clients
  */
 public record NodeConfig(
         Path directory,
@@ -44,4 +45,5 @@ public record NodeConfig(
         List<String> discover,
         long expected,
         boolean ephemeral,
-        String http) {}
+        String http,
+        boolean servesSessions) {}

@@ -17,12 +17,12 @@ import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
 import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import org.flotilladb.driver.keyspace.KeysRefusedException;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.factory.ClusterSettings;
-import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -36,8 +36,7 @@ import org.flotilladb.proto.CallerThread;
  * connection, or later with DB_CLOSE_DELAY. Safe for use by many threads.
  */
 final class OpenDatabases {
-    /** The largest number of databases that a warning lists. */
-    private static final int MAX_LISTED = 10;
+    static final String INIT_FEATURE = "INIT in a URL";
 
     private static final Map<String, Open> OPEN = new HashMap<>();
     private static final ProcessEnd PROCESS_END = new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll);
@@ -89,12 +88,11 @@ final class OpenDatabases {
         try (CallerThread caller = CallerThread.enter()) {
             connection = url.kind() == JdbcUrl.Kind.NODE
                     ? connectToNode(key, url)
-                    : connect(key, url, loginTimeoutSeconds, () -> {});
+                    : connectToOthers(key, url, loginTimeoutSeconds);
         }
         String init = url.text(UrlSetting.INIT);
         if (!init.isBlank()) {
             try (Statement statement = connection.createStatement()) {
-                ClusterSettings.checkJavaAllowed(keySpace(key), "INIT in a URL");
                 statement.execute(init);
                 if (!connection.getAutoCommit()) {
                     connection.commit();
@@ -105,6 +103,21 @@ final class OpenDatabases {
             }
         }
         return connection;
+    }
+
+    /** The login tells whether a user may run SQL in the client. */
+    private static Connection connectToOthers(String key, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+        String place = url.text(UrlSetting.SQL_AT);
+        if (place.equals("CLIENT") || (place.isEmpty() && !NodeSessions.isOnlyWay(key))) {
+            try {
+                return connect(key, url, loginTimeoutSeconds, () -> {});
+            } catch (KeysRefusedException e) {
+                if (!place.isEmpty()) {
+                    throw e;
+                }
+            }
+        }
+        return NodeSessions.connect(key, url, loginTimeoutSeconds);
     }
 
     private static Connection connectToNode(String key, JdbcUrl url) throws SQLException {
@@ -173,6 +186,7 @@ final class OpenDatabases {
                     open.closeDelaySeconds = url.number(UrlSetting.DB_CLOSE_DELAY);
                 }
             }
+            checkInit(url, keySpace, session);
             connected = true;
             String warning = Stream.of(keySpace.warning(), openingWarning)
                     .filter(Objects::nonNull)
@@ -194,6 +208,17 @@ final class OpenDatabases {
         }
     }
 
+    private static void checkInit(JdbcUrl url, KeySpace keySpace, SqlSession session) throws SQLException {
+        try {
+            if (!url.text(UrlSetting.INIT).isBlank()) {
+                ClusterSettings.checkJavaAllowed(keySpace, INIT_FEATURE);
+            }
+        } catch (SQLException e) {
+            session.close();
+            throw e;
+        }
+    }
+
     /**
      * Closes a database in a directory whose Stores have stopped, so that the next connection opens the directory
      * again. A database in memory stays closed, because it would be empty; it reports why it has stopped. Also
@@ -207,7 +232,7 @@ final class OpenDatabases {
         }
     }
 
-    /** Opens a further session. Closes the database and returns null if the login finds it dropped or replaced. */
+    /** Opens a further session. Closes the database and returns null if the login finds it dropped or replaced, or has ended. */
     private static SqlSession sessionUnlessReplaced(Open open, JdbcUrl url) throws SQLException {
         if (url.kind() == JdbcUrl.Kind.NODE) {
             OpenNodes.check(url);
@@ -215,7 +240,8 @@ final class OpenDatabases {
         try {
             return session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
         } catch (SQLException e) {
-            if (!open.database.isReplaced()) {
+            if (!open.database.isReplaced()
+                    && (url.kind() != JdbcUrl.Kind.CLUSTER || keySpace(open.key).failure() == null)) {
                 throw e;
             }
             close(open);
@@ -305,11 +331,15 @@ final class OpenDatabases {
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
             boolean restores = !names.contains(name) && DatabaseRestores.fillsNewDatabase(url);
-            openingWarning =
-                    restores ? DatabaseRestores.fill(url, keySpace, name) : olderDatabasesWarning(url, name, names);
+            openingWarning = restores
+                    ? DatabaseRestores.fill(url, keySpace, name)
+                    : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
             SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
             try {
-                createMainIfMissing(keySpace, url, names);
+                if (ConnectionSecurity.isEncrypted(url)) {
+                    NewDatabases.createMainIfMissing(
+                            keySpace, name, ConnectionSecurity.user(url), names, main -> session(main, url, Map.of()));
+                }
                 open.database = database;
             } finally {
                 if (open.database == null) {
@@ -327,22 +357,6 @@ final class OpenDatabases {
             open.keySpace = keySpace;
         }
         return openingWarning;
-    }
-
-    /**
-     * The initial administrator of a cluster with certificates may begin with another database. Its account belongs in main nevertheless.
-     * Otherwise that database would keep the initial password. A user of that database with the same name may not create main.
-     */
-    private static void createMainIfMissing(KeySpace keySpace, JdbcUrl url, List<String> names) throws SQLException {
-        if (ConnectionSecurity.isEncrypted(url)
-                && !url.name().equals(DatabaseUsers.MAIN)
-                && !names.contains(DatabaseUsers.MAIN)
-                && ConnectionSecurity.user(url).equals(DatabaseUsers.INITIAL_ADMIN)
-                && DatabaseUsers.read(keySpace, url.name(), null).find(DatabaseUsers.INITIAL_ADMIN) == null) {
-            try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
-                session(main, url, Map.of()).close();
-            }
-        }
     }
 
     static KeySpace openKeySpace(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
@@ -400,25 +414,6 @@ final class OpenDatabases {
     static String name(JdbcUrl url, List<String> names) {
         boolean renamed = url.kind() == JdbcUrl.Kind.FILE && !names.isEmpty() && !names.contains(url.name());
         return renamed ? names.get(0) : url.name();
-    }
-
-    /**
-     * Returns a warning that lists older databases: the user may have wanted one of these instead of a new database, or
-     * may have renamed the directory.
-     */
-    private static String olderDatabasesWarning(JdbcUrl url, String name, List<String> names) {
-        boolean isNew = !names.contains(name);
-        String older = names.stream()
-                .takeWhile(each -> !each.equals(name))
-                .limit(MAX_LISTED)
-                .collect(Collectors.joining(", "));
-        if (older.isEmpty() || !isNew && url.kind() != JdbcUrl.Kind.FILE) {
-            return null;
-        }
-        return isNew
-                ? "The database " + name + " is new and empty; older databases: " + older + "."
-                : "The database " + name + " was opened because it has the name of the directory. To open an older"
-                        + " database, rename the directory to its name: " + older + ".";
     }
 
     /**

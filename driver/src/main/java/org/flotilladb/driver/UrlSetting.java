@@ -46,6 +46,15 @@ enum UrlSetting {
             Type.NUMBER,
             "20000",
             "Time after which a statement without a response of the cluster fails; a commit then asks as long again for its outcome. The first connection sets it"),
+    SQL_AT(
+            Scope.REMOTE,
+            Type.TEXT,
+            "",
+            "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users who are no administrators of a cluster with certificates",
+            "CLIENT",
+            "NODE"),
+    SERVE_SESSIONS(
+            Scope.NODE, Type.FLAG, "FALSE", "The node runs [sessions](sessions.md) for clients in other processes"),
     CERTS(
             Scope.SECURITY,
             Type.TEXT,
@@ -203,6 +212,8 @@ enum UrlSetting {
         SECURITY("//", "node:"),
         /** The encryption of connections to a cluster of other processes. */
         LOGIN("//"),
+        /** A connection to a cluster of other processes. */
+        REMOTE("//"),
         /** The transactions of this process. */
         CLIENT,
         /** The catalog mirror of a database. H2 defines these settings, except IFEXISTS. */

@@ -146,6 +146,10 @@ public final class FlotillaConnection implements Connection {
         statements.cancel(by);
     }
 
+    void cancelStatement() {
+        statements.cancelStatement();
+    }
+
     private void networkTimedOut() {
         breakOff("The connection was closed after its network timeout of " + networkTimeoutMs + " ms");
     }

@@ -74,6 +74,10 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         return now;
     }
 
+    String sql() {
+        return sql;
+    }
+
     private PreparedStatement own() throws SQLException {
         return own(h2());
     }

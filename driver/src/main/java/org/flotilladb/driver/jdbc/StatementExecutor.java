@@ -157,9 +157,9 @@ final class StatementExecutor {
         }
     }
 
-    private void cancelStatement() {
+    void cancelStatement() {
         synchronized (state) {
-            if (owner != this) {
+            if (owner != this && owner != null) {
                 cancel(owner);
             }
         }

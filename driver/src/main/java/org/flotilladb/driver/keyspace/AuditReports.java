@@ -4,11 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.proto.AuditRequest;
-import org.flotilladb.region.client.routing.PlacementClient;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +26,12 @@ final class AuditReports {
     private AuditReports() {}
 
     /** Waits briefly, because the process may end after its statement. A failure does not fail the statement. */
-    static void send(PlacementClient cluster, String database, String user, String sql, String sqlState) {
+    static void send(
+            Function<AuditRequest, CompletableFuture<?>> log,
+            String database,
+            String user,
+            String sql,
+            String sqlState) {
         String text = withoutSecrets(sql);
         boolean confirmed = true;
         for (int from = 0; from < text.length(); from += PART_CHARS) {
@@ -37,7 +42,7 @@ final class AuditReports {
                     .setStatement(part)
                     .setSqlState(sqlState)
                     .build();
-            confirmed = confirmed && isConfirmed(cluster.audit(event));
+            confirmed = confirmed && isConfirmed(log.apply(event));
             if (!confirmed) {
                 LOG.warn(
                         "No node has confirmed an entry of the audit log: user {}, database {}: {}",

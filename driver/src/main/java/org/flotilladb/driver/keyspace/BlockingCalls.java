@@ -29,7 +29,7 @@ public final class BlockingCalls {
     private BlockingCalls() {}
 
     /** Waits for the response of a request that can be cancelled. */
-    static <T> T await(CompletableFuture<T> response) {
+    public static <T> T await(CompletableFuture<T> response) {
         return await(response, false);
     }
 
@@ -46,7 +46,7 @@ public final class BlockingCalls {
      * Waits for the outcome of a commit. The cancellation of the statement does not end this wait. If the connection
      * breaks, the outcome is unknown.
      */
-    static <T> T awaitOutcome(CompletableFuture<T> response) {
+    public static <T> T awaitOutcome(CompletableFuture<T> response) {
         return await(response, true);
     }
 

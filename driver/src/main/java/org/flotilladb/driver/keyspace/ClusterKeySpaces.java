@@ -1,7 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
 import java.sql.SQLException;
-import java.sql.SQLInvalidAuthorizationSpecException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +22,6 @@ import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.netty.ClientHandshake;
 import org.flotilladb.proto.netty.ClientSecurity;
-import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -32,7 +30,6 @@ import org.flotilladb.region.client.routing.PlacementClient;
 import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
-import org.flotilladb.region.runtime.system.ThreadScheduler;
 
 /** Opens the key spaces of clusters over the network. Safe for use by many threads. */
 public final class ClusterKeySpaces {
@@ -58,36 +55,28 @@ public final class ClusterKeySpaces {
     public static KeySpace connect(
             List<String> hosts, ClientSecurity security, long operationTimeoutMs, int loginTimeoutSeconds)
             throws SQLException {
-        if (operationTimeoutMs < 1) {
-            throw new SQLException("OPERATION_TIMEOUT_MS must be above 0, it is " + operationTimeoutMs + ".", "08001");
-        }
-        NettyThreads threads = NettyThreads.ofClient("flotilla-client");
-        ThreadScheduler scheduler = new ThreadScheduler("flotilla-client-timer", 1);
+        long firstTimeoutMs = ClusterNetwork.firstTimeoutMs(operationTimeoutMs, loginTimeoutSeconds);
+        ClusterNetwork network = ClusterNetwork.open(security);
+        NettyTransport transport = network.transport();
         SystemClock clock = new SystemClock();
-        ClientHandshake handshake = new ClientHandshake();
-        MessageTransport transport = new NettyTransport(threads, handshake, security, threads::close);
         ClientEnvironment environment = new ClientEnvironment(
                 clock,
-                new ClientScheduler(scheduler),
+                new ClientScheduler(network.scheduler()),
                 SeededRandom.fromSystem(),
                 new RelayingTransport(transport, clock),
                 null);
         ClientSettings defaults = ClientSettings.of(hosts);
         ClientSettings settings =
                 new ClientSettings(hosts, operationTimeoutMs, defaults.requestTimeoutMs(), defaults.lockTtlMs());
-        long loginTimeoutMs = loginTimeoutSeconds > 0 ? loginTimeoutSeconds * 1000L : CONNECT_TIMEOUT_MS;
-        long firstTimeoutMs = Math.min(Math.min(CONNECT_TIMEOUT_MS, loginTimeoutMs), operationTimeoutMs);
         ClientSettings loginSettings = new ClientSettings(
                 hosts, firstTimeoutMs, Math.min(defaults.requestTimeoutMs(), firstTimeoutMs), defaults.lockTtlMs());
         try {
-            ClusterIdentityCheck check = ClusterIdentityCheck.ask(transport, scheduler, hosts, firstTimeoutMs);
-            awaitCluster(hosts, handshake, check, new TransactionClient(loginSettings, environment));
+            ClusterIdentityCheck check =
+                    ClusterIdentityCheck.ask(transport, network.scheduler(), hosts, firstTimeoutMs);
+            awaitCluster(hosts, network.handshake(), check, new TransactionClient(loginSettings, environment));
         } catch (KeySpaceException e) {
-            transport.close();
-            scheduler.close();
-            throw e.kind() == KeySpaceException.Kind.NOT_AUTHENTICATED
-                    ? new SQLInvalidAuthorizationSpecException(e.getMessage(), "28000", 28000, e)
-                    : new SQLException(e.getMessage(), "08001", 90067, e);
+            network.close();
+            throw network.handshake().hasSqlAtNode() ? new KeysRefusedException() : ClusterNetwork.cannotConnect(e);
         }
         TransactionClient client = new TransactionClient(settings, environment);
         client.named(thisProcess());
@@ -97,12 +86,9 @@ public final class ClusterKeySpaces {
                         ? RegionKeySpace.Location.PROTECTED_CLUSTER
                         : RegionKeySpace.Location.CLUSTER,
                 () -> status(transport, client.placement()),
+                () -> transport.loginEnd() == null ? null : new IllegalStateException(transport.loginEnd()),
                 () -> null,
-                () -> null,
-                () -> {
-                    transport.close();
-                    scheduler.close();
-                });
+                network::close);
     }
 
     /**

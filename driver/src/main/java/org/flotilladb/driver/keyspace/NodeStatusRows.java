@@ -40,6 +40,8 @@ public final class NodeStatusRows {
         }
         lines.add(new NodeCounter(node, "lease_holder_wait_ms", Long.toString(status.getLeaseHolderWaitMs())));
         lines.add(new NodeCounter(node, "transactions_waiting", Long.toString(status.getTransactionsWaiting())));
+        lines.add(new NodeCounter(node, "sessions", Long.toString(status.getSessions())));
+        lines.add(new NodeCounter(node, "session_requests", Long.toString(status.getSessionRequests())));
         lines.add(new NodeCounter(node, "row_blocks_bytes", Long.toString(status.getRowBlocksBytes())));
         lines.add(new NodeCounter(node, "process_cpu_ms", Long.toString(status.getProcessCpuMs())));
         lines.add(new NodeCounter(node, "compiler_ms", Long.toString(status.getCompilerMs())));

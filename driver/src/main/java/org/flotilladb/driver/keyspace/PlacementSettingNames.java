@@ -2,10 +2,10 @@ package org.flotilladb.driver.keyspace;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import java.util.Locale;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.PlacementSettings;
@@ -28,7 +28,8 @@ final class PlacementSettingNames {
         FieldDescriptor field =
                 PlacementSettings.getDescriptor().findFieldByName(name.strip().toLowerCase(Locale.ROOT));
         if (field == null) {
-            TreeSet<String> known = new TreeSet<>(Set.of(ClusterSettings.ALLOW_JAVA));
+            TreeSet<String> known = new TreeSet<>();
+            Stream.of(ClusterSettings.values()).forEach(each -> known.add(each.settingName()));
             PlacementSettings.getDescriptor().getFields().forEach(each -> known.add(each.getName()));
             throw refused("There is no placement setting '" + name + "'; there are " + String.join(", ", known) + ".");
         }

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.DownPeer;
 import org.flotilladb.proto.ListOperatorsResponse;
@@ -48,10 +49,12 @@ final class RegionClusterAdmin implements ClusterAdmin {
     private final OrphanedLockScanner locks;
     private final CompactionClient compactions;
     private final KeySpace keySpace;
+    private final KeyScope scope;
     private final String localAddress;
 
     /** @param keySpace of the same cluster; it stores some of the settings */
-    RegionClusterAdmin(TransactionClient client, KeySpace keySpace) {
+    RegionClusterAdmin(TransactionClient client, KeySpace keySpace, KeyScope scope) {
+        this.scope = scope;
         this.keySpace = keySpace;
         this.localAddress = client.localAddress();
         this.client = client.placement().steering();
@@ -169,12 +172,26 @@ final class RegionClusterAdmin implements ClusterAdmin {
     public SortedMap<String, String> settings() {
         ListStoresResponse all = BlockingCalls.await(client.stores());
         SortedMap<String, String> settings = PlacementSettingNames.toMap(all.getSettings());
-        settings.put(ClusterSettings.ALLOW_JAVA, String.valueOf(ClusterSettings.allowsJava(keySpace)));
+        for (ClusterSettings setting : ClusterSettings.values()) {
+            settings.put(setting.settingName(), String.valueOf(isOn(setting)));
+        }
         // The safe points are no settings, but depend on one.
         settings.put("safe_point", time(all.getSafePoint().getSafePoint()));
         settings.put("safe_point_closed", time(all.getSafePoint().getClosedSafePoint()));
         settings.put("safe_point_held_back_by", heldBack(all.getSafePoint()));
         return settings;
+    }
+
+    private boolean isOn(ClusterSettings setting) {
+        try {
+            return setting.isOn(keySpace);
+        } catch (KeySpaceException e) {
+            // A node that refuses the key is of a release without the setting.
+            if (e.kind() == KeySpaceException.Kind.REFUSED) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     /** Formats the time of a timestamp; empty for 0. */
@@ -191,30 +208,37 @@ final class RegionClusterAdmin implements ClusterAdmin {
 
     @Override
     public void set(String name, String value) {
-        if (name.strip().equalsIgnoreCase(ClusterSettings.ALLOW_JAVA)) {
-            ClusterSettings.setAllowsJava(keySpace, PlacementSettingNames.parseFlag(ClusterSettings.ALLOW_JAVA, value));
-        } else {
-            BlockingCalls.await(client.set(PlacementSettingNames.parse(name, value)));
+        scope.requireAll();
+        for (ClusterSettings setting : ClusterSettings.values()) {
+            if (name.strip().equalsIgnoreCase(setting.settingName())) {
+                setting.set(keySpace, PlacementSettingNames.parseFlag(setting.settingName(), value));
+                return;
+            }
         }
+        BlockingCalls.await(client.set(PlacementSettingNames.parse(name, value)));
     }
 
     @Override
     public long transferLeader(long regionId, long toStoreId) {
+        scope.requireAll();
         return BlockingCalls.await(client.moveLeader(regionId, toStoreId));
     }
 
     @Override
     public long movePeer(long regionId, long fromStoreId, long toStoreId) {
+        scope.requireAll();
         return BlockingCalls.await(client.movePeer(regionId, fromStoreId, toStoreId));
     }
 
     @Override
     public long merge(long regionId, long targetRegionId) {
+        scope.requireAll();
         return BlockingCalls.await(client.merge(regionId, targetRegionId));
     }
 
     @Override
     public RegionCheck check(long regionId) {
+        scope.requireAll();
         CheckRegionResponse checked = BlockingCalls.await(checks.check(regionId));
         return new RegionCheck(
                 switch (checked.getVerdict()) {
@@ -233,6 +257,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
 
     @Override
     public LockPage leftLocks(byte[] start, byte[] end, long minAgeMs) {
+        scope.requireWrite(start);
         OrphanedLockScanner.Page page = BlockingCalls.await(locks.page(start, end, minAgeMs));
         return new LockPage(page.locks().stream().map(RegionClusterAdmin::line).toList(), page.next());
     }
@@ -252,11 +277,13 @@ final class RegionClusterAdmin implements ClusterAdmin {
 
     @Override
     public boolean cancelOperator(long operatorId) {
+        scope.requireAll();
         return BlockingCalls.await(client.cancelOperator(operatorId));
     }
 
     @Override
     public String compact() {
+        scope.requireAll();
         ListStoresResponse all = BlockingCalls.await(client.stores());
         // The Stores of an embedded database send none.
         boolean haveHeartbeats = all.getStoresList().stream().anyMatch(StoreStatus::getHeard);
@@ -281,6 +308,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
 
     @Override
     public void setStoreState(long storeId, WantedState state) {
+        scope.requireAll();
         BlockingCalls.await(client.setStoreState(
                 storeId,
                 switch (state) {

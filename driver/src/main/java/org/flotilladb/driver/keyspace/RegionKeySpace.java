@@ -2,7 +2,10 @@ package org.flotilladb.driver.keyspace;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -11,6 +14,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.TransactionClient;
@@ -27,7 +31,9 @@ public final class RegionKeySpace implements KeySpace {
         /** In processes of this machine that serve several clients. */
         CLUSTER,
         /** In processes that other machines can reach, see {@link KeySpace#isProtected}. */
-        PROTECTED_CLUSTER
+        PROTECTED_CLUSTER,
+        /** In a cluster whose node in this process runs sessions for clients, see {@link KeySpace#servesSessions}. */
+        SESSIONS_OF_NODE
     }
 
     private final TransactionClient client;
@@ -37,6 +43,8 @@ public final class RegionKeySpace implements KeySpace {
     private final Supplier<String> warning;
     private final Runnable onClose;
     private final ClusterAdmin cluster;
+    private final KeyScope scope;
+    private final Function<AuditRequest, CompletableFuture<?>> audit;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean takesBlocks;
 
@@ -53,8 +61,31 @@ public final class RegionKeySpace implements KeySpace {
             Supplier<RuntimeException> failure,
             Supplier<String> warning,
             Runnable onClose) {
+        this(client, location, status, failure, warning, onClose, KeyScope.ALL, client.placement()::audit);
+    }
+
+    /** Returns a view for the sessions that a node runs for clients. It must not be closed. */
+    public RegionKeySpace forSessions(KeyScope ofUsers, Consumer<AuditRequest> auditLog) {
+        return new RegionKeySpace(
+                client, Location.SESSIONS_OF_NODE, status, failure, warning, () -> {}, ofUsers, event -> {
+                    auditLog.accept(event);
+                    return CompletableFuture.completedFuture(null);
+                });
+    }
+
+    private RegionKeySpace(
+            TransactionClient client,
+            Location location,
+            Supplier<List<NodeCounter>> status,
+            Supplier<RuntimeException> failure,
+            Supplier<String> warning,
+            Runnable onClose,
+            KeyScope scope,
+            Function<AuditRequest, CompletableFuture<?>> audit) {
         this.client = client;
-        this.cluster = new RegionClusterAdmin(client, this);
+        this.scope = scope;
+        this.audit = audit;
+        this.cluster = new RegionClusterAdmin(client, this, scope);
         this.location = location;
         this.status = status;
         this.failure = failure;
@@ -73,7 +104,7 @@ public final class RegionKeySpace implements KeySpace {
         if (stopped != null) {
             throw stopped;
         }
-        return new RegionKeyTransaction(client.begin(isolation(mode)), mode);
+        return new RegionKeyTransaction(client.begin(isolation(mode)), mode, scope);
     }
 
     /** The modules engine and region do not depend on each other, so each of them has its own enum. */
@@ -125,12 +156,17 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public boolean isProtected() {
-        return location == Location.PROTECTED_CLUSTER;
+        return location == Location.PROTECTED_CLUSTER || servesSessions();
+    }
+
+    @Override
+    public boolean servesSessions() {
+        return location == Location.SESSIONS_OF_NODE;
     }
 
     @Override
     public void audit(String database, String user, String sql, String sqlState) {
-        AuditReports.send(client.placement(), database, user, sql, sqlState);
+        AuditReports.send(audit, database, user, sql, sqlState);
     }
 
     @Override
@@ -150,6 +186,7 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public void split(byte[] key) {
+        scope.requireWrite(key);
         BlockingCalls.await(client.split(key));
     }
 

@@ -29,12 +29,18 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private final Transaction transaction;
     private final TransactionMode mode;
+    private final KeyScope scope;
     /** Why the last statement could not read the newest versions; null if it could. */
     private ReadObstacle obstacle;
 
-    RegionKeyTransaction(Transaction transaction, TransactionMode mode) {
+    RegionKeyTransaction(Transaction transaction, TransactionMode mode, KeyScope scope) {
+        this.scope = scope;
         this.transaction = transaction;
         this.mode = mode;
+    }
+
+    Transaction transaction() {
+        return transaction;
     }
 
     @Override
@@ -149,6 +155,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public byte[] get(byte[] key) {
+        scope.requireRead(key);
         return BlockingCalls.read(transaction, () -> transaction.get(key));
     }
 
@@ -207,6 +214,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark) {
+        scope.requireRead(start);
         return new MergedCursor(transaction, readTimestamp(), start, end, reverse, limitHint, mark);
     }
 
@@ -236,17 +244,17 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public void put(byte[] key, byte[] value) {
-        buffered(() -> transaction.put(key, value));
+        buffered(key, () -> transaction.put(key, value));
     }
 
     @Override
     public void insert(byte[] key, byte[] value) {
-        buffered(() -> transaction.insert(key, value));
+        buffered(key, () -> transaction.insert(key, value));
     }
 
     @Override
     public void delete(byte[] key) {
-        buffered(() -> transaction.delete(key));
+        buffered(key, () -> transaction.delete(key));
     }
 
     @Override
@@ -266,7 +274,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public void dropRange(byte[] start, byte[] end) {
-        buffered(() -> transaction.dropRange(start, end));
+        buffered(start, () -> transaction.dropRange(start, end));
     }
 
     @Override
@@ -276,16 +284,17 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public void plans(byte[] prefix) {
-        buffered(() -> transaction.plans(prefix));
+        buffered(prefix, () -> transaction.plans(prefix));
     }
 
     @Override
     public void lockShared(byte[] key) {
-        buffered(() -> transaction.lockShared(key));
+        buffered(key, () -> transaction.lockShared(key));
     }
 
     /** Buffers a write. Its conflicts are detected by the timestamp of the statement, which must be known. */
-    private void buffered(Runnable write) {
+    private void buffered(byte[] key, Runnable write) {
+        scope.requireWrite(key);
         requireTimestamp();
         start();
         try {
@@ -297,6 +306,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public byte[] lock(byte[] key, long waitMs) {
+        scope.requireWrite(key);
         requireTimestamp();
         return BlockingCalls.await(transaction.lock(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
     }

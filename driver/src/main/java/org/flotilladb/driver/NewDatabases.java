@@ -1,0 +1,62 @@
+package org.flotilladb.driver;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.keyspace.KeySpace;
+
+/** What a client or a node does when a connection may have created its database. Stateless. */
+public final class NewDatabases {
+
+    /** The largest number of databases that a warning lists. */
+    private static final int MAX_LISTED = 10;
+
+    private NewDatabases() {}
+
+    /** Opens a session with the credentials of the connection. */
+    public interface FirstLogin {
+        SqlSession open(SqlDatabase database) throws SQLException;
+    }
+
+    /**
+     * The initial administrator of a cluster with certificates may begin with another database. Its account belongs in main nevertheless.
+     * Otherwise that database would keep the initial password. A user of that database with the same name may not create main.
+     *
+     * @param names of the databases before this one was opened
+     */
+    public static void createMainIfMissing(
+            KeySpace keySpace, String name, String user, List<String> names, FirstLogin login) throws SQLException {
+        if (!name.equals(DatabaseUsers.MAIN)
+                && !names.contains(DatabaseUsers.MAIN)
+                && user.equals(DatabaseUsers.INITIAL_ADMIN)
+                && DatabaseUsers.read(keySpace, name, null).find(DatabaseUsers.INITIAL_ADMIN) == null) {
+            try (SqlDatabase main = SqlDatabases.open(keySpace, DatabaseUsers.MAIN, Map.of())) {
+                login.open(main).close();
+            }
+        }
+    }
+
+    /**
+     * Returns a warning that lists older databases, or null: the user may have wanted one of these instead of a new database, or may have
+     * renamed the directory.
+     */
+    public static String olderDatabasesWarning(String name, List<String> names, boolean isDirectory) {
+        boolean isNew = !names.contains(name);
+        String older = names.stream()
+                .takeWhile(each -> !each.equals(name))
+                .limit(MAX_LISTED)
+                .collect(Collectors.joining(", "));
+        if (older.isEmpty() || (!isNew && !isDirectory)) {
+            return null;
+        }
+        return isNew
+                ? "The database " + name + " is new and empty; older databases: " + older + "."
+                : "The database " + name + " was opened because it has the name of the directory. To open an older"
+                        + " database, rename the directory to its name: " + older + ".";
+    }
+}

@@ -1,0 +1,121 @@
+package org.flotilladb.driver;
+
+import com.google.protobuf.ByteString;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.util.HashMap;
+import java.util.Map;
+import org.flotilladb.driver.UrlSetting.Scope;
+import org.flotilladb.driver.jdbc.FlotillaConnection;
+import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.session.RemoteSqlSession;
+import org.flotilladb.driver.session.SessionCluster;
+import org.flotilladb.engine.factory.ClusterSettings;
+import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.proto.OpenSession;
+import org.h2.util.DateTimeUtils;
+
+/**
+ * The connections of this process whose sessions run at nodes. Those with the same URL and credentials share their network connections,
+ * until the last of them closes. Safe for use by many threads.
+ */
+final class NodeSessions {
+
+    private static final Map<String, Shared> OPEN = new HashMap<>();
+
+    private static final class Shared {
+        /** Guarded by the lock of the map. */
+        private int users;
+
+        /** Whether the nodes have refused the keys to this user. */
+        private volatile boolean isOnlyWay;
+
+        /** Written under the lock of this object. */
+        private volatile SessionCluster cluster;
+    }
+
+    private NodeSessions() {}
+
+    /** Whether an open connection has found that these credentials permit no SQL in the client. */
+    static boolean isOnlyWay(String key) {
+        synchronized (OPEN) {
+            Shared shared = OPEN.get(key);
+            return shared != null && shared.isOnlyWay && !hasEnded(shared);
+        }
+    }
+
+    private static boolean hasEnded(Shared shared) {
+        return shared.cluster != null && shared.cluster.hasLoginEnded();
+    }
+
+    static Connection connect(String key, JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
+        Shared shared;
+        synchronized (OPEN) {
+            shared = OPEN.compute(key, (same, known) -> known == null || hasEnded(known) ? new Shared() : known);
+            shared.users++;
+        }
+        try {
+            return connect(shared, url, loginTimeoutSeconds, () -> release(key, shared));
+        } catch (SQLException | RuntimeException e) {
+            release(key, shared);
+            if (hasEnded(shared)) {
+                // The user was dropped after the other connections were opened, and may exist again.
+                return connect(key, url, loginTimeoutSeconds);
+            }
+            throw e;
+        }
+    }
+
+    private static Connection connect(Shared shared, JdbcUrl url, int loginTimeoutSeconds, Runnable onClose)
+            throws SQLException {
+        long timeoutMs = url.number(UrlSetting.OPERATION_TIMEOUT_MS);
+        long firstTimeoutMs = ClusterNetwork.firstTimeoutMs(timeoutMs, loginTimeoutSeconds);
+        synchronized (shared) {
+            if (shared.cluster == null) {
+                shared.cluster = new SessionCluster(url.hosts(), ConnectionSecurity.of(url), firstTimeoutMs);
+            }
+        }
+        shared.isOnlyWay |= !url.settings().containsKey(UrlSetting.SQL_AT);
+        RemoteSqlSession session = new RemoteSqlSession(shared.cluster, login(url), firstTimeoutMs, timeoutMs);
+        if (!url.text(UrlSetting.INIT).isBlank() && !session.opened().getAllowsJava()) {
+            session.close();
+            throw ClusterSettings.javaNotAllowed(OpenDatabases.INIT_FEATURE);
+        }
+        String warning = session.opened().getWarning();
+        return new FlotillaConnection(
+                session,
+                url.plain(),
+                warning.isEmpty() ? null : new SQLWarning(warning, "01000"),
+                () -> {},
+                () -> false,
+                onClose);
+    }
+
+    private static OpenSession login(JdbcUrl url) {
+        String user = ConnectionSecurity.user(url);
+        OpenSession.Builder login = OpenSession.newBuilder()
+                .setDatabase(url.name())
+                .setUser(user)
+                .putSettings(
+                        UrlSetting.TIME_ZONE.key(), DateTimeUtils.getTimeZone().getId())
+                .putAllSettings(UrlSettings.of(url.settings(), Scope.DATABASE))
+                .putAllSettings(UrlSettings.of(url.settings(), Scope.SESSION));
+        if (!ConnectionSecurity.isByCertificate(url)) {
+            login.setPasswordHash(ByteString.copyFrom(DatabaseUsers.passwordHash(user, url.text(UrlSetting.PASSWORD))));
+        }
+        return login.build();
+    }
+
+    private static void release(String key, Shared shared) {
+        synchronized (OPEN) {
+            if (--shared.users > 0) {
+                return;
+            }
+            OPEN.remove(key, shared);
+        }
+        if (shared.cluster != null) {
+            shared.cluster.close();
+        }
+    }
+}

@@ -1,0 +1,198 @@
+package org.flotilladb.driver.session;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.MessageTransport.Failure;
+import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.SessionRequest;
+import org.flotilladb.proto.StatementShape;
+import org.flotilladb.proto.netty.ClientSecurity;
+import org.jspecify.annotations.Nullable;
+
+/** What the sessions with the same URL and credentials share: connections, and what they know of nodes and statements. Thread-safe. */
+public final class SessionCluster implements AutoCloseable {
+
+    private static final long STATUS_TIMEOUT_MS = 3000;
+    private static final long PING_INTERVAL_NS = 1_000_000_000L;
+
+    /** A statement may take any time. Pings notice a node that has fallen silent. */
+    private static final long NO_TIMEOUT_MS = TimeUnit.DAYS.toMillis(365);
+
+    private static final int MAX_SHAPES = 2000;
+    private static final int MAX_SHAPE_CHARS = 8192;
+
+    private static final Envelope STATUS = Envelope.newBuilder()
+            .setStatusRequest(NodeStatusRequest.getDefaultInstance())
+            .build();
+
+    /** The outcome of a request. The response is empty after a failure. */
+    record Reply(Envelope response, @Nullable Failure failure) {}
+
+    private static final class NodeState {
+        final AtomicInteger waiting = new AtomicInteger();
+        volatile boolean serves;
+        volatile long nextProbeNs = System.nanoTime();
+    }
+
+    private final ClusterNetwork network;
+    private final List<String> hosts;
+    private final Map<String, NodeState> nodes = new ConcurrentHashMap<>();
+    private final AtomicLong sessionIds = new AtomicLong();
+
+    /** Guarded by itself. */
+    private final Map<String, StatementShape> shapes = new LinkedHashMap<>(16, 0.75f, true);
+
+    private volatile List<String> members = List.of();
+
+    /** Where the last session was opened. */
+    private volatile String preferred;
+
+    public SessionCluster(List<String> hosts, ClientSecurity security, long timeoutMs) throws SQLException {
+        this.network = ClusterNetwork.open(security);
+        this.hosts = hosts;
+        this.preferred = hosts.get(0);
+        try {
+            network.checkHosts(hosts, timeoutMs);
+        } catch (SQLException e) {
+            network.close();
+            throw e;
+        }
+        ping();
+    }
+
+    /** The transport closes a connection on which a request gets no byte back. */
+    private void ping() {
+        nodes.forEach((address, node) -> {
+            if (node.waiting.get() > 0) {
+                var unused = probe(address);
+            }
+        });
+        network.scheduler().schedule(PING_INTERVAL_NS, this::ping);
+    }
+
+    /** Whether a node has ended the login, so that new sessions need other connections. */
+    public boolean hasLoginEnded() {
+        return network.transport().loginEnd() != null;
+    }
+
+    long nextSessionId() {
+        return sessionIds.incrementAndGet();
+    }
+
+    private NodeState node(String address) {
+        return nodes.computeIfAbsent(address, absent -> new NodeState());
+    }
+
+    /** The nodes in the order in which a session tries them. */
+    List<String> candidates() {
+        Set<String> all = new LinkedHashSet<>(List.of(preferred));
+        all.addAll(hosts);
+        all.addAll(members);
+        List<String> ordered = new ArrayList<>(all);
+        ordered.stream().filter(address -> !node(address).serves).toList().forEach(address -> {
+            ordered.remove(address);
+            ordered.add(address);
+        });
+        return ordered;
+    }
+
+    void opened(String address, List<String> allNodes) {
+        preferred = address;
+        members = allNodes;
+        nodes.entrySet()
+                .removeIf(each -> each.getValue().waiting.get() == 0
+                        && !hosts.contains(each.getKey())
+                        && !allNodes.contains(each.getKey())
+                        && !address.equals(each.getKey()));
+    }
+
+    /** Whether the last response of a node says that it opens sessions. */
+    boolean serves(String address) {
+        return node(address).serves;
+    }
+
+    /** Like {@link #serves}. Otherwise it asks the node for later calls, at most once a second. */
+    boolean servesSoon(String address) {
+        NodeState node = node(address);
+        if (!node.serves && System.nanoTime() - node.nextProbeNs >= 0) {
+            node.nextProbeNs = System.nanoTime() + PING_INTERVAL_NS;
+            var unused = probe(address);
+        }
+        return node.serves;
+    }
+
+    void avoid(String address) {
+        node(address).serves = false;
+    }
+
+    CompletableFuture<Reply> probe(String address) {
+        return request(address, STATUS, STATUS_TIMEOUT_MS).thenApply(reply -> {
+            node(address).serves = reply.response.getStatusResponse().getServesSessions();
+            return reply;
+        });
+    }
+
+    CompletableFuture<Reply> request(String address, SessionRequest.Builder request) {
+        return request(address, Envelope.newBuilder().setSessionRequest(request).build(), NO_TIMEOUT_MS);
+    }
+
+    private CompletableFuture<Reply> request(String address, Envelope request, long timeoutMs) {
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        NodeState node = node(address);
+        int counted = request.hasSessionRequest() ? 1 : 0;
+        node.waiting.addAndGet(counted);
+        network.transport().request(address, request, timeoutMs, new MessageTransport.ResponseHandler() {
+            @Override
+            public void onResponse(Envelope response) {
+                node.waiting.addAndGet(-counted);
+                reply.complete(new Reply(response, null));
+            }
+
+            @Override
+            public void onFailure(Failure failure) {
+                node.waiting.addAndGet(-counted);
+                node.serves = false;
+                reply.complete(new Reply(Envelope.getDefaultInstance(), failure));
+            }
+        });
+        return reply;
+    }
+
+    /** Has only what depends on the text alone. */
+    @Nullable
+    StatementShape shape(String sql) {
+        synchronized (shapes) {
+            return shapes.get(sql);
+        }
+    }
+
+    void remember(String sql, StatementShape shape) {
+        if (sql.length() <= MAX_SHAPE_CHARS) {
+            synchronized (shapes) {
+                shapes.put(
+                        sql, shape.toBuilder().clearColumns().clearParameters().build());
+                if (shapes.size() > MAX_SHAPES) {
+                    shapes.remove(shapes.keySet().iterator().next());
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        network.close();
+    }
+}
