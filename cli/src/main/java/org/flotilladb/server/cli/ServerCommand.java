@@ -18,6 +18,7 @@ import org.flotilladb.server.node.ServerMain;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.server.node.session.SessionLimits;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -98,6 +99,20 @@ final class ServerCommand implements Callable<Integer> {
                     "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed.")
     private boolean ephemeral;
 
+    @Option(
+            names = "--max-sessions",
+            paramLabel = "N",
+            description =
+                    "How many sessions of clients may have a transaction or a statement at a time; 0: none. Default: one for each 256 KB of the heap, at most 10000.")
+    private int maxSessions = SessionLimits.DEFAULT.maxSessions();
+
+    @Option(
+            names = "--idle-transaction-ms",
+            paramLabel = "MS",
+            description =
+                    "Time without a request after which the transaction of such a session is rolled back. Default: 300000.")
+    private long idleTransactionMs = SessionLimits.DEFAULT.idleTransactionMs();
+
     @Option(names = "--http", paramLabel = "HOST:PORT", description = "Address for the probes /live and /ready.")
     private String http;
 
@@ -177,6 +192,9 @@ final class ServerCommand implements Callable<Integer> {
         if (http != null) {
             NodeAddresses.check("--http", http);
         }
+        if (maxSessions < 0 || idleTransactionMs < 1) {
+            throw new UsageException("--max-sessions must be 0 or more, and --idle-transaction-ms 1 or more");
+        }
         if (advertise != null) {
             NodeAddresses.check("--advertise", advertise);
         }
@@ -202,6 +220,8 @@ final class ServerCommand implements Callable<Integer> {
                 .withEphemeral(ephemeral)
                 .withHttp(http == null ? "" : http)
                 .withLabels(labels)
+                .withSessions(
+                        SessionLimits.DEFAULT.withMaxSessions(maxSessions).withIdleTransactionMs(idleTransactionMs))
                 .withRole(witness ? StoreRole.WITNESS : StoreRole.SERVER)
                 .withSecurity(security())
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))

@@ -129,7 +129,7 @@ class SecureClusterTest {
     @Test
     void ticketEndsWithItsUser() throws Exception {
         String node = start("n1", ReservedPorts.addresses(1), "first").get(0);
-        value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'old'");
+        value(node, "main", "SA", "first", "CREATE USER app PASSWORD 'old' ADMIN");
         ClientSecurity process = DatabaseAccess.security(url(node, "main") + ";USER=app;PASSWORD=old", null);
         Executable connect = () ->
                 ClusterKeySpaces.connect(List.of(node), process, 20_000, 0).close();

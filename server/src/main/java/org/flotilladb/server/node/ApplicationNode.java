@@ -19,6 +19,7 @@ import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.join.NodeStartException;
+import org.flotilladb.server.node.session.SessionLimits;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +50,7 @@ final class ApplicationNode implements EmbeddedNode {
                 .withDiscovery(new DiscoverySettings(config.discover(), config.expected(), config.startTimeoutMs()))
                 .withEphemeral(config.ephemeral())
                 .withHttp(config.http())
+                .withSessions(config.servesSessions() ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
                 .withLostReplaced(config.replaceLost())
                 .withRole(config.witness() ? StoreRole.WITNESS : StoreRole.APPLICATION)
                 .withLabels(NodeLabels.parse(config.labels()))

@@ -10,6 +10,7 @@ import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
+import org.flotilladb.server.node.session.SessionLimits;
 
 /**
  * The configuration of a node.
@@ -32,6 +33,7 @@ import org.flotilladb.server.node.join.DiscoverySettings;
  * @param discovery how the node finds the others without a list; it may also find {@code listen} and {@code advertise}
  * @param ephemeral whether the directory does not outlive the process
  * @param http the address for probes, {@code HOST:PORT}; empty: none
+ * @param sessions what the sessions of clients may take
  */
 public record NodeOptions(
         Path data,
@@ -49,7 +51,8 @@ public record NodeOptions(
         NodeTiming timing,
         DiscoverySettings discovery,
         boolean ephemeral,
-        String http) {
+        String http,
+        SessionLimits sessions) {
     private static final long JOIN_TIMEOUT_MS = 30_000;
 
     /**
@@ -73,7 +76,8 @@ public record NodeOptions(
                 NodeTiming.DEFAULT,
                 DiscoverySettings.NONE,
                 false,
-                "");
+                "",
+                SessionLimits.DEFAULT);
     }
 
     NodeOptions withListen(String address) {
@@ -90,6 +94,10 @@ public record NodeOptions(
 
     public NodeOptions withHttp(String address) {
         return with(copy -> copy.http = address);
+    }
+
+    public NodeOptions withSessions(SessionLimits limits) {
+        return with(copy -> copy.sessions = limits);
     }
 
     public NodeOptions withAdvertise(String address) {
@@ -165,6 +173,7 @@ public record NodeOptions(
         private DiscoverySettings discovery;
         private boolean ephemeral;
         private String http;
+        private SessionLimits sessions;
 
         Copy(NodeOptions options) {
             data = options.data;
@@ -183,6 +192,7 @@ public record NodeOptions(
             discovery = options.discovery;
             ephemeral = options.ephemeral;
             http = options.http;
+            sessions = options.sessions;
         }
 
         NodeOptions toOptions() {
@@ -202,7 +212,8 @@ public record NodeOptions(
                     timing,
                     discovery,
                     ephemeral,
-                    http);
+                    http,
+                    sessions);
         }
     }
 }

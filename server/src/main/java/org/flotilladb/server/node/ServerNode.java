@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
@@ -26,11 +27,11 @@ import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.RegionRequest;
-import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyServer;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
+import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.routing.RelayingTransport;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
@@ -54,6 +55,7 @@ import org.flotilladb.server.node.access.AuditLog;
 import org.flotilladb.server.node.access.ClientAuthenticator;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.access.NodesOnlyAuthenticator;
+import org.flotilladb.server.node.access.UserRights;
 import org.flotilladb.server.node.http.HttpPort;
 import org.flotilladb.server.node.join.ClusterJoin;
 import org.flotilladb.server.node.join.CopyCheck;
@@ -73,6 +75,8 @@ import org.flotilladb.server.node.monitor.NodeDeparture;
 import org.flotilladb.server.node.monitor.ProcessorMonitor;
 import org.flotilladb.server.node.monitor.RemovalMonitor;
 import org.flotilladb.server.node.monitor.SecurityMonitor;
+import org.flotilladb.server.node.session.SessionHost;
+import org.flotilladb.server.node.session.SessionLimits;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,6 +120,10 @@ public final class ServerNode implements AutoCloseable {
     private final RemovalMonitor removal;
     private final NodeDeparture departure;
     private final NodeProbes probes;
+    private final SessionHost sessions;
+
+    /** Null if the node requires no login. */
+    private final ClientAuthenticator authenticator;
 
     /** With the addresses that discovery has found. */
     private final NodeOptions options;
@@ -243,7 +251,16 @@ public final class ServerNode implements AutoCloseable {
             if (lobby != null) {
                 lobby.close();
             }
-            keep(NettyServer.bind(threads, address, policy, security.server(authenticator(own)), new Requests(true)));
+            authenticator = authenticator(own);
+            // A witness has no rows, so it would be the slowest place for a session.
+            sessions = new SessionHost(
+                    options.role() == StoreRole.WITNESS ? SessionLimits.NO_SESSIONS : options.sessions(),
+                    keep(new NodeKeySpace(
+                            this, own, peers, ClientSettings.of(peers).operationTimeoutMs())),
+                    own,
+                    this::nodes);
+            keep(sessions);
+            keep(NettyServer.bind(threads, address, policy, security.server(authenticator), new Requests(true, null)));
             store.start();
             missing = new MissingNodes(transport, () -> others(own, data));
             founding = keep(FoundingMonitor.watch(
@@ -445,12 +462,13 @@ public final class ServerNode implements AutoCloseable {
     }
 
     /** Checks logins with the catalog, which this node reads like any client. Null if the node requires no login. */
-    private ConnectionAuthenticator authenticator(String own) {
+    private ClientAuthenticator authenticator(String own) {
         if (!security.isEncrypted()) {
             return null;
         }
         return new ClientAuthenticator(
                 keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS)),
+                store::catalogEpoch,
                 security.initialPassword(),
                 new SystemClock(),
                 keep(new ThreadScheduler("flotilla-login", 1)));
@@ -513,12 +531,14 @@ public final class ServerNode implements AutoCloseable {
     /** Transfers votes and leaders to other nodes before a stop. The node continues to serve. */
     void handOver() {
         removal.close();
+        sessions.beginToLeave();
         departure.handOver();
     }
 
     /** Like {@link #handOver}, immediately before the stop. An ephemeral Store leaves its cluster. */
     void leave() {
-        removal.close();
+        handOver();
+        sessions.awaitIdle();
         departure.leave();
     }
 
@@ -602,7 +622,7 @@ public final class ServerNode implements AutoCloseable {
 
     /** Returns the handler of requests from clients in this process. */
     MessageHandler requests() {
-        return new Requests(false);
+        return new Requests(false, null);
     }
 
     /** Returns the local reads and timestamps that run on the caller's thread. */
@@ -626,7 +646,12 @@ public final class ServerNode implements AutoCloseable {
                 .addAllOtherNodes(majority.last().asked())
                 .addAllMissingNodes(majority.last().missing())
                 .setWaitsFor(founding.waitsFor())
-                .setSecurityWarning(security.warning(Instant.now()))
+                .setSecurityWarning(
+                        (security.warning(Instant.now()) + " " + (authenticator == null ? "" : authenticator.warning()))
+                                .strip())
+                .setServesSessions(sessions.serves())
+                .setSessions(sessions.sessionCount())
+                .setSessionRequests(sessions.requestCount())
                 .build();
     }
 
@@ -634,8 +659,25 @@ public final class ServerNode implements AutoCloseable {
     private final class Requests implements MessageHandler {
         private final boolean isOfNetwork;
 
-        Requests(boolean isOfNetwork) {
+        /** Null unless a user has logged in. */
+        private final UserRights user;
+
+        private final SessionHost.ClientSessions ownSessions;
+
+        Requests(boolean isOfNetwork, UserRights user) {
             this.isOfNetwork = isOfNetwork;
+            this.user = user;
+            this.ownSessions = sessions.connect(user);
+        }
+
+        @Override
+        public MessageHandler forConnection(AccessRights rights) {
+            return new Requests(true, rights instanceof UserRights ofUser ? ofUser : null);
+        }
+
+        @Override
+        public void onClose() {
+            ownSessions.close();
         }
 
         @Override
@@ -653,8 +695,10 @@ public final class ServerNode implements AutoCloseable {
             if (request.hasStatusRequest()) {
                 responder.respond(
                         Envelope.newBuilder().setStatusResponse(status()).build());
+            } else if (request.hasSessionRequest()) {
+                ownSessions.receive(request.getSessionRequest(), responder);
             } else if (request.getPlacementRequest().hasAudit()) {
-                responder.respond(AuditLog.write(request.getPlacementRequest().getAudit()));
+                responder.respond(AuditLog.report(request.getPlacementRequest().getAudit(), user));
             } else if (request.hasForward()) {
                 forwarder.forward(request, responder);
             } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {

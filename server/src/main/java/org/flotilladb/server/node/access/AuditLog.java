@@ -7,7 +7,7 @@ import org.flotilladb.proto.PlacementResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The audit log of a node: logins, and the DDL statements and grants that clients report. Safe for use by many threads. */
+/** The audit log of a node: logins, and the DDL statements and grants that it runs or that clients report. Safe for use by many threads. */
 public final class AuditLog {
     static final Logger LOG = LoggerFactory.getLogger("org.flotilladb.audit");
     /** The longest name in H2. */
@@ -17,17 +17,28 @@ public final class AuditLog {
 
     private AuditLog() {}
 
-    /** Logs the report of a client, and returns the response. */
-    public static Envelope write(AuditRequest event) {
+    /**
+     * Logs the report of a client, and returns the response.
+     *
+     * @param rights of its connection, whose user replaces that of the report; null for a node
+     */
+    public static Envelope report(AuditRequest event, UserRights rights) {
+        write(
+                rights == null
+                        ? event
+                        : event.toBuilder().setUser(rights.identity().user()).build());
+        return Envelope.newBuilder()
+                .setPlacementResponse(PlacementResponse.newBuilder().setAudit(AuditResponse.getDefaultInstance()))
+                .build();
+    }
+
+    public static void write(AuditRequest event) {
         LOG.info(
                 "Statement: user {}, database {}, {}: {}",
                 name(event.getUser()),
                 name(event.getDatabase()),
                 event.getSqlState().isEmpty() ? "done" : "failed with " + name(event.getSqlState()),
                 line(event.getStatement(), MAX_STATEMENT_CHARS));
-        return Envelope.newBuilder()
-                .setPlacementResponse(PlacementResponse.newBuilder().setAudit(AuditResponse.getDefaultInstance()))
-                .build();
     }
 
     static String name(String given) {

@@ -5,17 +5,19 @@ import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.login.ScramServer;
@@ -24,6 +26,10 @@ import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.tls.CertificateName;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.Scheduler;
+import org.flotilladb.server.node.access.UserAccounts.Account;
+import org.flotilladb.server.node.access.UserRights.Grant;
+import org.flotilladb.server.node.access.UserRights.Level;
+import org.flotilladb.server.node.access.UserRights.UserIdentity;
 
 /**
  * Checks logins against the users of the databases. It reads the catalog on a thread of its own, because this takes requests to the cluster.
@@ -44,20 +50,31 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
     private final String initialPassword;
     private final Scheduler thread;
     private final LoginThrottle throttle;
+    private final UserAccounts users;
+    private final LongSupplier catalogEpoch;
+    private final Clock clock;
     private final AtomicInteger waiting = new AtomicInteger();
     private final SecureRandom random = new SecureRandom();
     /** Counts the checks for which the cluster has not answered. */
     private final AtomicInteger timeouts = new AtomicInteger();
 
     private LoginSecret secret;
-    private DatabaseUsers mainUsers;
 
     /**
      * @param keySpace the cluster; called on the given thread
+     * @param catalogEpoch the newest one that this node knows; must not block
      * @param initialPassword the password of the initial administrator before the database main exists; or null
      * @param thread runs the checks, which may block it
      */
-    public ClientAuthenticator(Supplier<KeySpace> keySpace, String initialPassword, Clock clock, Scheduler thread) {
+    public ClientAuthenticator(
+            Supplier<KeySpace> keySpace,
+            LongSupplier catalogEpoch,
+            String initialPassword,
+            Clock clock,
+            Scheduler thread) {
+        this.users = new UserAccounts(keySpace);
+        this.catalogEpoch = catalogEpoch;
+        this.clock = clock;
         this.keySpace = keySpace;
         this.initialPassword = initialPassword;
         this.thread = thread;
@@ -78,13 +95,32 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         return new UserLogin(certificateName, address);
     }
 
-    /**
-     * An account to which a client may log in.
-     *
-     * @param user null for the initial administrator
-     * @param database see {@link LoginSecret#ticket}
-     */
-    private record Account(DatabaseUsers.User user, long database, AccessRights rights) {}
+    /** What the operator must know about the rights of users; or an empty text. Any thread. */
+    public String warning() {
+        return users.exception();
+    }
+
+    /** Completes with null if the cluster does not answer. */
+    private CompletableFuture<Grant> readAgain(UserIdentity identity, Account account) {
+        CompletableFuture<Grant> grant = new CompletableFuture<>();
+        int timeoutsBefore = timeouts.get();
+        thread.execute(() -> {
+            try {
+                if (timeouts.get() == timeoutsBefore) {
+                    grant.complete(users.find(identity.database(), identity.user()).stream()
+                            .filter(each -> each.continues(account))
+                            .map(Account::grant)
+                            .findFirst()
+                            .orElse(Grant.NONE));
+                }
+            } catch (KeySpaceException e) {
+                timeouts.incrementAndGet();
+            } finally {
+                grant.complete(null);
+            }
+        });
+        return grant;
+    }
 
     /** The login of one client. One step at a time. */
     private final class UserLogin implements Dialog {
@@ -97,6 +133,9 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         private final Deque<Account> accounts = new ArrayDeque<>();
 
         private ScramServer scram;
+
+        /** Of the catalog before the accounts were read. */
+        private long epoch;
 
         UserLogin(String certificateName, InetAddress address) {
             // H2 stores the names of users in upper case.
@@ -185,8 +224,8 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
                 return failed("the certificate is for the user " + certificateName + ", not for " + user);
             }
             accounts.addAll(findAccounts());
-            accounts.removeIf(account -> account.user == null && !byCertificate && initialPassword == null);
-            if (accounts.isEmpty() && mainUsers.isEmpty()) {
+            accounts.removeIf(account -> account.user() == null && !byCertificate && initialPassword == null);
+            if (accounts.isEmpty() && !users.hasMain()) {
                 return failed("the cluster has no administrator yet: connect as " + DatabaseUsers.INITIAL_ADMIN
                         + " with the password that its nodes were started with (FLOTILLA_ADMIN_PASSWORD), or with the"
                         + " client certificate of " + DatabaseUsers.INITIAL_ADMIN);
@@ -230,45 +269,33 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         /** Returns an empty signature, or null if the hash is wrong. */
         private String checkHash(Account account, Login step) {
             if (account == null
-                    || account.user == null
-                    || !account.user.hasPassword(step.getPasswordHash().toByteArray())) {
+                    || account.user() == null
+                    || !account.user().hasPassword(step.getPasswordHash().toByteArray())) {
                 return null;
             }
             // All nodes of a URL receive a verifier at the same time. One that is stored already keeps its salt.
             if (ScramVerifier.parse(step.getVerifier()) != null && verifier(account) == null) {
-                account.user.storeVerifier(keySpace.get(), step.getVerifier());
+                account.user().storeVerifier(keySpace.get(), step.getVerifier());
             }
             return "";
         }
 
-        /** An administrator of the cluster and a user of the database may have the same name. */
         private List<Account> findAccounts() {
-            mainUsers = DatabaseUsers.read(keySpace.get(), DatabaseUsers.MAIN, mainUsers);
-            boolean isMain = database.equals(DatabaseUsers.MAIN);
-            DatabaseUsers own = isMain ? mainUsers : DatabaseUsers.read(keySpace.get(), database, null);
-            List<Account> found = new ArrayList<>();
-            DatabaseUsers.User admin = mainUsers.find(user);
-            if (admin == null ? mainUsers.isEmpty() && user.equals(DatabaseUsers.INITIAL_ADMIN) : admin.isAdmin()) {
-                found.add(new Account(admin, 0, AccessRights.ALL));
-            }
-            DatabaseUsers.User local = own.find(user);
-            if (local != null) {
-                found.add(new Account(local, own.number(), new DatabaseRights(database, own)));
-            }
-            return isMain ? found.stream().limit(1).toList() : found;
+            epoch = catalogEpoch.getAsLong();
+            return users.find(database, user);
         }
 
         /** Returns null if none is stored. */
         private ScramVerifier verifier(Account account) {
-            if (account.user == null) {
+            if (account.user() == null) {
                 return ScramVerifier.of(initialPassword, secret.salt(user));
             }
-            String stored = account.user.verifier(keySpace.get());
+            String stored = account.user().verifier(keySpace.get());
             return stored == null ? null : ScramVerifier.parse(stored);
         }
 
         private ByteString ticket(Account account) {
-            return secret.ticket(account.database, user, account.user == null ? 0 : account.user.drops());
+            return secret.ticket(account.grant().scope().number(), user, account.drops());
         }
 
         private Outcome failed(String reason) {
@@ -281,7 +308,14 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
         private Outcome succeeded(Account account, String proof, Login.Builder last) {
             throttle.succeeded(address, user);
             AuditLog.LOG.info("Login: user {}, database {}, from {}, by {}", user, database, address, proof);
-            return Outcome.accepted(last.setComplete(true).build(), account.rights);
+            UserIdentity identity =
+                    new UserIdentity(database, user, first.getScram().isEmpty());
+            return Outcome.accepted(
+                    last.setComplete(true)
+                            .setSqlAtNode(account.grant().level() == Level.SESSIONS)
+                            .build(),
+                    new UserRights(
+                            identity, account.grant(), epoch, catalogEpoch, clock, () -> readAgain(identity, account)));
         }
     }
 }

@@ -2,8 +2,8 @@ package org.flotilladb.server.node.access;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import org.flotilladb.engine.factory.ClusterSettings;
-import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.driver.keyspace.KeyScope;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.LockKeysRequest;
@@ -14,22 +14,22 @@ import org.flotilladb.proto.ReadNewestRequest;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.ScanRequest;
-import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 
 /**
- * The rights of a user in one database: to read and write its keys, and to read the names of databases and the setting {@code allow_java}.
- * Requests that are not listed here are for nodes and administrators. Rights on single tables are enforced by the SQL layer of the client.
- * Immutable.
+ * The rights of an administrator of one database: to read and write its keys, and to read the names of databases and the settings of the
+ * cluster. Requests that are not listed here are for nodes and administrators of the cluster. Immutable.
  */
 final class DatabaseRights implements AccessRights {
     private final String database;
     private final List<ByteString> prefixes;
-    private final ByteString names = ByteString.copyFrom(DatabaseUsers.databaseNames());
-    private final ByteString allowJava = ByteString.copyFrom(ClusterSettings.allowJavaKey());
+    private final List<ByteString> readable;
+    private final String refusal;
 
-    DatabaseRights(String database, DatabaseUsers users) {
+    DatabaseRights(String database, KeyScope scope) {
         this.database = database;
-        this.prefixes = users.keyPrefixes().stream().map(ByteString::copyFrom).toList();
+        this.prefixes = scope.own().stream().map(ByteString::copyFrom).toList();
+        this.readable = scope.readable().stream().map(ByteString::copyFrom).toList();
+        this.refusal = scope.refusal();
     }
 
     @Override
@@ -61,10 +61,7 @@ final class DatabaseRights implements AccessRights {
                 };
             default -> false;
         };
-        return permitted
-                ? null
-                : "the user of this connection may use the database " + database
-                        + " only: log in as an administrator of the database main";
+        return permitted ? null : refusal;
     }
 
     private boolean permits(RegionRequest request) {
@@ -102,7 +99,7 @@ final class DatabaseRights implements AccessRights {
     }
 
     private boolean canRead(ByteString key) {
-        return contains(key) || key.startsWith(names) || key.equals(allowJava);
+        return readable.stream().anyMatch(key::startsWith);
     }
 
     private boolean canRead(EarlyRead read) {
@@ -110,11 +107,15 @@ final class DatabaseRights implements AccessRights {
     }
 
     private boolean canRead(ScanRequest scan) {
-        return contains(scan.getStart(), scan.getEnd()) || isWithin(names, scan.getStart(), scan.getEnd());
+        return canRead(scan.getStart(), scan.getEnd());
     }
 
     private boolean canRead(ReadRange range) {
-        return contains(range.getStart(), range.getEnd()) || isWithin(names, range.getStart(), range.getEnd());
+        return canRead(range.getStart(), range.getEnd());
+    }
+
+    private boolean canRead(ByteString start, ByteString end) {
+        return readable.stream().anyMatch(prefix -> isWithin(prefix, start, end));
     }
 
     private boolean canRead(ReadNewestRequest request) {

@@ -1,6 +1,7 @@
 package org.flotilladb.server.node.access;
 
 import java.net.InetAddress;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;

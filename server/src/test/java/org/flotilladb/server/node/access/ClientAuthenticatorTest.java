@@ -16,12 +16,12 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.Login;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.RegionRequest;
-import org.flotilladb.proto.netty.ConnectionAuthenticator.AccessRights;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Dialog;
 import org.flotilladb.proto.netty.ConnectionAuthenticator.Outcome;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -89,6 +89,7 @@ class ClientAuthenticatorTest {
                 () -> {
                     throw new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, "no answer");
                 },
+                () -> 0,
                 null,
                 new SystemClock(),
                 thread);
@@ -108,7 +109,7 @@ class ClientAuthenticatorTest {
     }
 
     private Dialog begin(String certificateName) {
-        return new ClientAuthenticator(() -> keySpace, null, new SystemClock(), thread)
+        return new ClientAuthenticator(() -> keySpace, () -> 0, null, new SystemClock(), thread)
                 .begin(Handshake.getDefaultInstance(), certificateName, InetAddress.getLoopbackAddress());
     }
 

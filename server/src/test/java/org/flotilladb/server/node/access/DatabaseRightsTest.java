@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.util.Map;
+import org.flotilladb.driver.keyspace.KeyScope;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.factory.SqlDatabases;
@@ -30,7 +31,7 @@ class DatabaseRightsTest {
     @Test
     void pushdownStaysInTheDatabase() throws Exception {
         DatabaseUsers users = usersOfNewDatabase();
-        DatabaseRights rights = new DatabaseRights("shop", users);
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
         ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
 
         assertTrue(permits(rights, scan(own).setRowProgram(FOREIGN)));
@@ -48,7 +49,7 @@ class DatabaseRightsTest {
     @Test
     void keysOfOtherRegionsNeedRightsToo() throws Exception {
         DatabaseUsers users = usersOfNewDatabase();
-        DatabaseRights rights = new DatabaseRights("shop", users);
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
         ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
         BatchGetRequest.Builder get = BatchGetRequest.newBuilder().addKeys(own).addOtherKeys(own);
         assertTrue(permits(rights, RegionRequest.newBuilder().setBatchGet(get)));
@@ -58,7 +59,7 @@ class DatabaseRightsTest {
     @Test
     void earlyReadsNeedRightsToo() throws Exception {
         DatabaseUsers users = usersOfNewDatabase();
-        DatabaseRights rights = new DatabaseRights("shop", users);
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
         ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
         RegionRequest.Builder request = RegionRequest.newBuilder().setConfirm(ConfirmRequest.getDefaultInstance());
         EarlyRead.Builder read = request.getLateBuilder().addReadsBuilder().setStart(own);
@@ -74,7 +75,7 @@ class DatabaseRightsTest {
     @Test
     void asyncCommitNamesOnlyKeysOfTheDatabase() throws Exception {
         DatabaseUsers users = usersOfNewDatabase();
-        DatabaseRights rights = new DatabaseRights("shop", users);
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
         ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
         assertTrue(permits(rights, asyncPrewrite(own, own.concat(FOREIGN))));
         assertFalse(permits(rights, asyncPrewrite(own, FOREIGN)));
