@@ -44,8 +44,15 @@ public final class H2ScriptRunner {
     private final String url;
     private final Driver driver;
     private final Path folder;
+    private final Runnable dropDatabase;
 
     public H2ScriptRunner(String url, String driverClass, Path folder) {
+        this(url, driverClass, folder, () -> {});
+    }
+
+    /** @param dropDatabase runs after each file, for a database that outlasts its connections */
+    public H2ScriptRunner(String url, String driverClass, Path folder, Runnable dropDatabase) {
+        this.dropDatabase = dropDatabase;
         this.url = url;
         this.folder = folder;
         try {
@@ -79,6 +86,7 @@ public final class H2ScriptRunner {
         for (Path file : files) {
             String name = folder.relativize(file).toString().replace('\\', '/');
             results.add(run(SqlScript.read(file, name)));
+            dropDatabase.run();
         }
         return results;
     }

@@ -299,6 +299,10 @@ class ModuleDependencyTest {
                                 PROTO,
                                 PROTOBUF,
                                 SLF4J,
+                                "org.h2.engine",
+                                "org.h2.result",
+                                "org.h2.util",
+                                "org.h2.value",
                                 "com.sun.net.httpserver",
                                 "com.sun.management..")),
                 new Module(

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -85,6 +86,13 @@ class ClusterHistoryTest {
         ClientHistory history = run(WorkloadKind.WRITE_SKEW, ConsistencyLevel.SNAPSHOT, Math.min(OPERATIONS, 3000));
         HistoryVerdict verdict = HistoryCheckers.check(history);
         assertTrue(verdict.count(AnomalyKind.WRITE_SKEW) > 0, "no write skew occurred: the test cannot detect it");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LIST_APPEND, SERIALIZABLE", "REGISTER, READ_COMMITTED", "SETS, READ_COMMITTED"})
+    void sessionsAtNodesShowNoForbiddenAnomalyUnderFaults(WorkloadKind workload, ConsistencyLevel level)
+            throws Exception {
+        run(workload, level, OPERATIONS, ";SQL_AT=NODE");
     }
 
     /**
@@ -180,8 +188,13 @@ class ClusterHistoryTest {
     }
 
     private ClientHistory run(WorkloadKind workload, ConsistencyLevel level, int operations) throws Exception {
+        return run(workload, level, operations, "");
+    }
+
+    private ClientHistory run(WorkloadKind workload, ConsistencyLevel level, int operations, String settings)
+            throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.startLinked(folder, 3)) {
-            String url = cluster.url("history");
+            String url = cluster.url("history") + settings;
             return run(
                     cluster,
                     () -> DriverManager.getConnection(url),

@@ -16,6 +16,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -26,15 +28,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Foreign keys at each isolation level, with concurrent changes of parents and children in different Regions. */
 @Timeout(300)
+@InBothPlaces
 class ForeignKeysTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261129L);
     private static final int THREADS = 4;
     private static final int ROUNDS = 200;
     private static final int PARENTS = 4;
-    private static final AtomicInteger OPENED = new AtomicInteger();
 
-    private final String url = "jdbc:flotilla:mem:foreign" + OPENED.incrementAndGet();
     private Connection connection;
+
+    private final String url;
+
+    ForeignKeysTest(SqlPlace place) {
+        url = place.url("foreign");
+    }
 
     @BeforeEach
     void open() throws SQLException {

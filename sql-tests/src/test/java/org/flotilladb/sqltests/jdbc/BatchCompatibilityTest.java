@@ -15,12 +15,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Batches and multi-row INSERTs with random constraint violations have the same results as on plain H2. */
+@InBothPlaces
 class BatchCompatibilityTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261125L);
     private static final int ROUNDS = Integer.getInteger("flotilla.batches", 150);
@@ -42,9 +45,15 @@ class BatchCompatibilityTest {
 
     private final List<Connection> both = new ArrayList<>();
 
+    private final String url;
+
+    BatchCompatibilityTest(SqlPlace place) {
+        url = place.url("batches");
+    }
+
     @BeforeEach
     void open() throws SQLException {
-        both.add(DriverManager.getConnection("jdbc:flotilla:mem:batches"));
+        both.add(DriverManager.getConnection(url));
         both.add(DriverManager.getConnection("jdbc:h2:mem:batches"));
         for (Connection each : both) {
             try (Statement statement = each.createStatement()) {

@@ -20,8 +20,9 @@ import java.sql.Statement;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,17 +30,18 @@ import org.junit.jupiter.api.Timeout;
 
 /** The contract of JDBC for connections, where H2 violates it or Flotilla's wrapper is involved. */
 @Timeout(300)
+@InBothPlaces
 class ConnectionContractTest {
-    private static final AtomicInteger OPENED = new AtomicInteger();
     private static final String FOR_EVER = "SELECT COUNT(*) FROM SYSTEM_RANGE(1, 10000000000) a WHERE MOD(a.x, 7) = 8";
-
-    /**
-     * Each test has its own database, because a broken connection releases its database some time after it was closed.
-     */
-    private final String url = "jdbc:flotilla:mem:contract" + OPENED.incrementAndGet();
 
     private Connection connection;
     private Statement statement;
+
+    private final String url;
+
+    ConnectionContractTest(SqlPlace place) {
+        url = place.url("contract");
+    }
 
     @BeforeEach
     void open() throws SQLException {

@@ -26,13 +26,15 @@ import javax.sql.DataSource;
 import javax.sql.PooledConnection;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Data sources and connection pools. */
 @Timeout(300)
+@InBothPlaces
 class ConnectionPoolsTest {
-    private static final String URL = "jdbc:flotilla:mem:pools";
 
     private static int one(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
@@ -42,11 +44,17 @@ class ConnectionPoolsTest {
         }
     }
 
+    private final String url;
+
+    ConnectionPoolsTest(SqlPlace place) {
+        url = place.url("pools");
+    }
+
     @Test
     @SuppressWarnings("deprecation")
     void hikariKeepsConnectionAfterRefusals() throws SQLException {
         try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setJdbcUrl(URL);
+            pool.setJdbcUrl(url);
             pool.setMaximumPoolSize(1);
             try (Connection connection = pool.getConnection();
                     Statement statement = connection.createStatement();
@@ -68,7 +76,7 @@ class ConnectionPoolsTest {
     @Test
     void dataSourceOpensConnections() throws SQLException {
         FlotillaDataSource source = new FlotillaDataSource();
-        source.setUrl(URL);
+        source.setUrl(url);
         source.setUser("ada");
         source.setPassword("secret");
         source.setLoginTimeout(7);
@@ -81,7 +89,7 @@ class ConnectionPoolsTest {
                     assertThrows(SQLException.class, () -> source.getConnection("eve", "x"))
                             .getSQLState());
         }
-        assertEquals(URL, source.getUrl());
+        assertEquals(url, source.getUrl());
         assertEquals("ada", source.getUser());
         assertEquals(7, source.getLoginTimeout());
         assertSame(source, source.unwrap(DataSource.class));
@@ -100,10 +108,10 @@ class ConnectionPoolsTest {
     @Test
     void hikariAcceptsUrlAndDataSource() throws SQLException {
         HikariConfig byUrl = hikari();
-        byUrl.setJdbcUrl(URL);
+        byUrl.setJdbcUrl(url);
         HikariConfig bySource = hikari();
         bySource.setDataSourceClassName(FlotillaDataSource.class.getName());
-        bySource.addDataSourceProperty("url", URL);
+        bySource.addDataSourceProperty("url", url);
         for (HikariConfig config : List.of(byUrl, bySource)) {
             // A larger pool would fill itself in the background.
             config.setMaximumPoolSize(1);
@@ -123,7 +131,7 @@ class ConnectionPoolsTest {
     @Test
     void hikariClosesOnlyBrokenConnections() throws Exception {
         HikariConfig config = hikari();
-        config.setJdbcUrl(URL + ";LOCK_TIMEOUT=50");
+        config.setJdbcUrl(url + ";LOCK_TIMEOUT=50");
         config.setAutoCommit(false);
         try (HikariDataSource pool = new HikariDataSource(config)) {
             try (Connection connection = pool.getConnection();
@@ -175,7 +183,7 @@ class ConnectionPoolsTest {
 
     @Test
     void pooledConnectionIsReset() throws SQLException {
-        PooledConnection pooled = new FlotillaDataSource(URL, "", "").getPooledConnection();
+        PooledConnection pooled = new FlotillaDataSource(url, "", "").getPooledConnection();
         List<String> events = new ArrayList<>();
         pooled.addConnectionEventListener(listenerOf(events));
         Connection first = pooled.getConnection();
@@ -212,7 +220,7 @@ class ConnectionPoolsTest {
 
     @Test
     void statementsReturnHandleAndReportBrokenConnection() throws SQLException {
-        PooledConnection pooled = new FlotillaDataSource(URL, "", "").getPooledConnection();
+        PooledConnection pooled = new FlotillaDataSource(url, "", "").getPooledConnection();
         List<String> events = new ArrayList<>();
         pooled.addConnectionEventListener(listenerOf(events));
         Connection handle = pooled.getConnection();
@@ -266,7 +274,7 @@ class ConnectionPoolsTest {
 
     @Test
     void pooledConnectionRestoresInitialState() throws SQLException {
-        PooledConnection pooled = new FlotillaDataSource(URL + ";AUTOCOMMIT=FALSE", "", "").getPooledConnection();
+        PooledConnection pooled = new FlotillaDataSource(url + ";AUTOCOMMIT=FALSE", "", "").getPooledConnection();
         Connection first = pooled.getConnection();
         try (Statement statement = first.createStatement()) {
             statement.execute("CREATE SCHEMA elsewhere");
@@ -304,13 +312,13 @@ class ConnectionPoolsTest {
 
     @Test
     void failedResetClosesPooledConnection() throws SQLException {
-        PooledConnection pooled = new FlotillaDataSource(URL, "", "").getPooledConnection();
+        PooledConnection pooled = new FlotillaDataSource(url, "", "").getPooledConnection();
         Connection handle = pooled.getConnection();
         try (Statement statement = handle.createStatement()) {
             statement.execute("CREATE SCHEMA first");
             handle.setSchema("FIRST");
         }
-        PooledConnection there = new FlotillaDataSource(URL + ";SCHEMA=FIRST", "", "").getPooledConnection();
+        PooledConnection there = new FlotillaDataSource(url + ";SCHEMA=FIRST", "", "").getPooledConnection();
         List<String> events = new ArrayList<>();
         there.addConnectionEventListener(listenerOf(events));
         Connection victim = there.getConnection();

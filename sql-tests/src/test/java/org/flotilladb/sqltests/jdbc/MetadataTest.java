@@ -18,10 +18,13 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** DatabaseMetaData returns the same values as plain H2, except product names. */
+@InBothPlaces
 class MetadataTest {
 
     /** The methods with different results: names and addresses. */
@@ -50,6 +53,12 @@ class MetadataTest {
         "CREATE SEQUENCE s START WITH 5",
         "COMMENT ON TABLE parents IS 'those before'"
     };
+
+    private final String url;
+
+    MetadataTest(SqlPlace place) {
+        url = place.url("metadata");
+    }
 
     /** H2 would keep the tables of the script in memory if it contained MEMORY. */
     @Test
@@ -85,8 +94,8 @@ class MetadataTest {
     void metadataMatchPlainH2() throws Exception {
         int compared = 0;
         List<String> differences = new ArrayList<>();
-        try (Connection ours = DriverManager.getConnection("jdbc:flotilla:mem:metadata");
-                Connection plain = DriverManager.getConnection("jdbc:h2:mem:metadata")) {
+        try (Connection ours = DriverManager.getConnection(url);
+                Connection plain = DriverManager.getConnection("jdbc:h2:mem:" + ours.getCatalog())) {
             prepare(ours);
             prepare(plain);
             Method[] methods = DatabaseMetaData.class.getMethods();
@@ -148,14 +157,14 @@ class MetadataTest {
 
     @Test
     void productNameIsH2AndDriverNameIsFlotilla() throws SQLException {
-        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:names")) {
+        try (Connection connection = DriverManager.getConnection(url)) {
             DatabaseMetaData metadata = connection.getMetaData();
             assertEquals("H2", metadata.getDatabaseProductName());
             assertEquals("Flotilla JDBC Driver", metadata.getDriverName());
             assertTrue(
                     metadata.getDatabaseProductVersion().startsWith("Flotilla 0.1"),
                     metadata.getDatabaseProductVersion());
-            assertEquals("jdbc:flotilla:mem:names", metadata.getURL());
+            assertEquals(url.replace(";SQL_AT=NODE", ""), metadata.getURL());
             assertEquals(2, metadata.getDatabaseMajorVersion(), "H2's, on which dialects decide");
         }
     }

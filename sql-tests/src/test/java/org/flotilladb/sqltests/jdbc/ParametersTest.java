@@ -33,6 +33,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.TimeZone;
 import java.util.stream.Stream;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,8 +43,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A parameter keeps the value that it had when it was set, although the statement runs later or several times. */
+@InBothPlaces
 class ParametersTest {
-    private static final String URL = "jdbc:flotilla:mem:parameters";
     /** Larger values are stored in a temporary file. */
     private static final int MAX_HEAP_BYTES = 12 << 20;
 
@@ -51,9 +53,15 @@ class ParametersTest {
 
     private Connection connection;
 
+    private final String url;
+
+    ParametersTest(SqlPlace place) {
+        url = place.url("parameters");
+    }
+
     @BeforeEach
     void open() throws SQLException {
-        connection = DriverManager.getConnection(URL);
+        connection = DriverManager.getConnection(url);
     }
 
     @AfterEach
@@ -74,7 +82,7 @@ class ParametersTest {
             assertArrayEquals(new int[] {1, 1}, insert.executeBatch());
             insert.executeUpdate();
             // Another client runs a DDL statement, so the statement is prepared again with another catalog.
-            try (Connection stranger = DriverManager.getConnection(URL)) {
+            try (Connection stranger = DriverManager.getConnection(url)) {
                 create(stranger, "other", "INT");
             }
             insert.executeUpdate();

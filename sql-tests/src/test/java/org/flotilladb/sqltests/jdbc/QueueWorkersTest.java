@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,16 +23,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several workers take the rows of a queue table. */
+@InBothPlaces
 class QueueWorkersTest {
-    private static final String URL = "jdbc:flotilla:mem:queue";
 
     private Connection first;
     private Connection second;
 
+    private final String url;
+
+    QueueWorkersTest(SqlPlace place) {
+        url = place.url("queue");
+    }
+
     @BeforeEach
     void open() throws SQLException {
-        first = DriverManager.getConnection(URL);
-        second = DriverManager.getConnection(URL);
+        first = DriverManager.getConnection(url);
+        second = DriverManager.getConnection(url);
     }
 
     @AfterEach

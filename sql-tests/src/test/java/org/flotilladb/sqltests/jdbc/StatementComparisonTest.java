@@ -15,10 +15,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.sqltests.SqlPlace;
 import org.flotilladb.sqltests.jdbc.GeneratedStatements.Dimension;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,7 +57,7 @@ class StatementComparisonTest {
     static void start(@TempDir Path folder) throws SQLException {
         address = ReservedPorts.address();
         node = new FlotillaDataSource();
-        node.setUrl("jdbc:flotilla:node:" + folder.resolve("n1") + ";LISTEN=" + address);
+        node.setUrl("jdbc:flotilla:node:" + folder.resolve("n1") + ";LISTEN=" + address + ";SERVE_SESSIONS=TRUE");
         node.getConnection().close();
     }
 
@@ -76,6 +78,19 @@ class StatementComparisonTest {
     @ParameterizedTest
     @MethodSource("dimensions")
     void generatedStatementsBehaveAsOnH2(Set<Dimension> dimensions) throws SQLException {
+        search(dimensions, SqlPlace.CLIENT);
+    }
+
+    /** A node runs no triggers and functions. */
+    @Test
+    void generatedStatementsAtNodeBehaveAsOnH2() throws SQLException {
+        Set<Dimension> dimensions =
+                EnumSet.complementOf(EnumSet.of(Dimension.LOCKS, Dimension.TRIGGERS, Dimension.FUNCTIONS));
+        search(dimensions, SqlPlace.NODE);
+        search(EnumSet.of(Dimension.LOCKS), SqlPlace.NODE);
+    }
+
+    private static void search(Set<Dimension> dimensions, SqlPlace place) throws SQLException {
         List<String> failures = new ArrayList<>();
         for (long seed = SEED; seed < SEED + RUNS && failures.size() < MAX_FAILURES; seed++) {
             Random random = new Random(seed);
@@ -100,16 +115,17 @@ class StatementComparisonTest {
                     session = random.nextInt(3);
                 }
             }
-            Difference difference = compare(dimensions, steps, fixed);
+            Difference difference = compare(dimensions, place, steps, fixed);
             if (difference != null) {
-                failures.add("seed " + seed + ", " + dimensions + ": " + shrink(dimensions, steps, fixed, difference));
+                failures.add("seed " + seed + ", " + dimensions + ": "
+                        + shrink(dimensions, place, steps, fixed, difference));
             }
         }
         assertTrue(failures.isEmpty(), String.join("\n", failures));
     }
 
     /** Leaves out each step after the schema that the difference does not need. */
-    private static String shrink(Set<Dimension> dimensions, List<Step> all, int fixed, Difference first)
+    private static String shrink(Set<Dimension> dimensions, SqlPlace place, List<Step> all, int fixed, Difference first)
             throws SQLException {
         Difference difference = first;
         List<Step> steps = all.subList(0, first.steps);
@@ -117,7 +133,7 @@ class StatementComparisonTest {
             for (int end = steps.size() - 1; end > fixed; end = Math.min(end - size, steps.size() - 1)) {
                 List<Step> fewer = new ArrayList<>(steps);
                 fewer.subList(Math.max(fixed, end - size), end).clear();
-                Difference still = compare(dimensions, fewer, fixed);
+                Difference still = compare(dimensions, place, fewer, fixed);
                 if (still != null && still.kind.equals(first.kind)) {
                     difference = still;
                     steps = fewer.subList(0, still.steps);
@@ -137,17 +153,18 @@ class StatementComparisonTest {
      *
      * @param fixed how many steps create the schema
      */
-    private static Difference compare(Set<Dimension> dimensions, List<Step> steps, int fixed) throws SQLException {
+    private static Difference compare(Set<Dimension> dimensions, SqlPlace place, List<Step> steps, int fixed)
+            throws SQLException {
         String name = "compared" + DATABASES.incrementAndGet();
         String settings = (dimensions.contains(Dimension.LOWER_CASE) ? ";DATABASE_TO_LOWER=TRUE" : "")
                 + (dimensions.contains(Dimension.LOCKS) ? ";LOCK_TIMEOUT=1" : "");
         boolean reopens = dimensions.contains(Dimension.REOPENING);
         boolean varies = dimensions.contains(Dimension.TEXT);
-        String url = reopens
+        String url = reopens || place == SqlPlace.NODE
                 ? "jdbc:flotilla://" + address + "/" + name
                 : varies ? node.getUrl() + ";DATABASE=" + name : "jdbc:flotilla:mem:" + name;
         try (Sessions h2 = new Sessions("jdbc:h2:mem:" + name + settings);
-                Sessions ours = new Sessions(url + settings);
+                Sessions ours = new Sessions(url + settings + (place == SqlPlace.NODE ? ";SQL_AT=NODE" : ""));
                 Sessions plain = new Sessions(url + "plain" + settings)) {
             for (int i = 0; i < steps.size(); i++) {
                 Step step = steps.get(i);

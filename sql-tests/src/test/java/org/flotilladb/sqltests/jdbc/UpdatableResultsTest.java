@@ -15,6 +15,8 @@ import java.sql.SQLTimeoutException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.SQLTransientException;
 import java.sql.Statement;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,15 +24,21 @@ import org.junit.jupiter.api.Timeout;
 
 /** Changes through an updatable result set have the same errors, timeouts and transaction as statements. */
 @Timeout(300)
+@InBothPlaces
 class UpdatableResultsTest {
-    private static final String URL = "jdbc:flotilla:mem:updatable";
 
     private Connection connection;
     private Statement statement;
 
+    private final String url;
+
+    UpdatableResultsTest(SqlPlace place) {
+        url = place.url("updatable");
+    }
+
     @BeforeEach
     void open() throws SQLException {
-        connection = DriverManager.getConnection(URL + ";LOCK_TIMEOUT=50");
+        connection = DriverManager.getConnection(url + ";LOCK_TIMEOUT=50");
         statement = connection.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_UPDATABLE);
         statement.execute("CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR(20))");
         statement.execute("INSERT INTO t VALUES (1, 'one'), (2, 'two'), (3, 'three')");
@@ -80,7 +88,7 @@ class UpdatableResultsTest {
 
     @Test
     void lockTimeoutIsHyt00() throws SQLException {
-        try (Connection holder = DriverManager.getConnection(URL);
+        try (Connection holder = DriverManager.getConnection(url);
                 Statement holding = holder.createStatement()) {
             holder.setAutoCommit(false);
             holding.execute("UPDATE t SET v = 'theirs' WHERE id = 1");
@@ -101,7 +109,7 @@ class UpdatableResultsTest {
     void conflictIs40001() throws SQLException {
         connection.setAutoCommit(false);
         connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-        try (Connection other = DriverManager.getConnection(URL);
+        try (Connection other = DriverManager.getConnection(url);
                 Statement faster = other.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT id, v FROM t ORDER BY id")) {
             rows.next();
@@ -123,6 +131,6 @@ class UpdatableResultsTest {
         rows.updateString(2, "mine");
         connection.abort(Runnable::run);
         assertEquals("08003", assertThrows(SQLException.class, rows::updateRow).getSQLState());
-        connection = DriverManager.getConnection(URL);
+        connection = DriverManager.getConnection(url);
     }
 }

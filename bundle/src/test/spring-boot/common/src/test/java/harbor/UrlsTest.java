@@ -57,7 +57,7 @@ class UrlsTest {
         List<Callable<ConfigurableApplicationContext>> starts = new ArrayList<>();
         for (String address : addresses) {
             Path data = directory.resolve("node-" + starts.size());
-            starts.add(() -> start("jdbc:flotilla:node:" + data + ";LISTEN=" + address + ";PEERS=" + peers));
+            starts.add(() -> start("jdbc:flotilla:node:" + data + ";LISTEN=" + address + ";PEERS=" + peers + ";SERVE_SESSIONS=TRUE"));
         }
         List<ConfigurableApplicationContext> instances = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(starts.size());
@@ -70,6 +70,10 @@ class UrlsTest {
             try (ConfigurableApplicationContext client = start("jdbc:flotilla://" + peers + "/main")) {
                 save(client, "Clara");
                 hasBoats(instances.get(2), "Ada", "Bea", "Clara");
+            }
+            try (ConfigurableApplicationContext client = start("jdbc:flotilla://" + peers + "/other;SQL_AT=NODE")) {
+                save(client, "Dora");
+                hasBoats(client, "Ada", "Dora");
             }
         } finally {
             instances.forEach(ConfigurableApplicationContext::close);
