@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.flotilladb.sqltests.scripts.ScriptResult;
@@ -14,28 +16,41 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Runs the scripts of {@link H2ScriptsTest} in sessions at a node. */
-@Tag("conformance")
+/** Runs the scripts of {@link H2ScriptsTest} on one node, with the session in the client and at the node. */
+@Tag("sessions")
 @ExtendWith(SqlPlace.NodeStop.class)
 class H2ScriptsAtNodeTest {
-    /** Besides what a client lacks, a node runs no Java code and reads no files. */
-    private static final double LEAST_SHARE = 0.97;
 
     @Test
-    void statementsWithoutJavaAndFilesPass() throws Exception {
+    void scriptsWithoutJavaAndFilesPassAsInTheClient() throws Exception {
         Optional<Path> folder = H2ScriptRunner.findFolder();
         assumeTrue(folder.isPresent(), "H2's scripts are not here");
-        String part = System.getProperty("flotilla.conformance.part", "");
-        List<ScriptResult> plain =
-                new H2ScriptRunner(H2ScriptRunner.PLAIN_H2, H2ScriptRunner.H2_DRIVER, folder.get()).run(part);
+        String url = SqlPlace.atNode("script");
         try (Connection main = DriverManager.getConnection(SqlPlace.atNode("main"), "sa", "123")) {
-            List<ScriptResult> ours = new H2ScriptRunner(
-                            SqlPlace.atNode("script"), H2ScriptRunner.OUR_DRIVER, folder.get(), () -> drop(main))
-                    .run(part);
-            H2ScriptRunner.printMismatches(ours, Integer.getInteger("flotilla.conformance.show", 0), System.out);
-            double share = H2ScriptRunner.printTable(ours, plain, System.out);
-            assertTrue(share >= LEAST_SHARE, "only " + share + " of the statements that plain H2 passes pass here");
+            List<ScriptResult> inClient = run(url.replace("=NODE", "=CLIENT"), folder.get(), main);
+            List<ScriptResult> atNode = run(url, folder.get(), main);
+            int passed = 0;
+            int lost = 0;
+            List<String> differences = new ArrayList<>();
+            for (int i = 0; i < atNode.size(); i++) {
+                ScriptResult result = atNode.get(i);
+                ScriptResult expected = inClient.get(i);
+                passed += expected.passed();
+                lost += expected.passed() - result.passedLike(expected);
+                // The statements after a refused one may need what it would have created.
+                result.mismatches().stream()
+                        .takeWhile(each -> !each.got().contains("not allowed in a session at a node"))
+                        .filter(each -> expected.mismatches().stream().noneMatch(other -> other.line() == each.line()))
+                        .forEach(each -> differences.add(result.name() + ": " + each));
+            }
+            System.out.println(lost + " of the " + passed + " statements that pass in the client fail at the node");
+            assertEquals("", String.join("\n", differences));
+            assertTrue(lost < passed / 50);
         }
+    }
+
+    private static List<ScriptResult> run(String url, Path folder, Connection main) throws Exception {
+        return new H2ScriptRunner(url, H2ScriptRunner.OUR_DRIVER, folder, () -> drop(main)).run("");
     }
 
     private static void drop(Connection main) {

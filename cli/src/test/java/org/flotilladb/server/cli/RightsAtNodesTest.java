@@ -289,12 +289,13 @@ class RightsAtNodesTest {
     }
 
     @Test
-    void userWithGrantImportsAndExports(@TempDir Path folder) throws Exception {
+    void userWithGrantUsesTheCommands(@TempDir Path folder) throws Exception {
         run(
                 "main",
                 "sa",
                 "CREATE TABLE items (id INT PRIMARY KEY, tags INT ARRAY, n INT CHECK (n > 0))",
                 "CREATE USER loader PASSWORD 'loader'",
+                "CREATE SCHEMA dumped AUTHORIZATION loader",
                 "GRANT SELECT, INSERT ON items TO loader");
         String url = "jdbc:flotilla://" + address + "/main;CERTS=" + certificates.resolve("client-loader");
         Path file = Files.writeString(folder.resolve("items.csv"), "id,tags,n\n1,\"[1,2]\",1\n2,,0\n3,,3\n");
@@ -313,6 +314,18 @@ class RightsAtNodesTest {
         CapturedMain export = CapturedMain.run("export", url, copy.toString(), "--table", "items");
         assertEquals(0, export.code(), export.toString());
         assertEquals(3, Files.readAllLines(copy).size());
+
+        Path dump = Files.writeString(
+                folder.resolve("dump.sql"), "CREATE TABLE dumped.p (id integer);\nINSERT INTO dumped.p VALUES (7);\n");
+        CapturedMain load = CapturedMain.run("shell", url, "--dialect", "postgresql", "-f", dump.toString());
+        assertEquals("[7]", run("main", "loader", "TABLE dumped.p"), load.toString());
+
+        String own = certificates.resolve("client-loader").toString();
+        for (CapturedMain status : List.of(
+                CapturedMain.run("status", address, "--certs", own),
+                CapturedMain.run("status", address, "--certs", own, "--ready"))) {
+            assertEquals(0, status.code(), status.toString());
+        }
     }
 
     // ---- requests

@@ -191,7 +191,8 @@ public final class HostedSession implements AutoCloseable {
      */
     public boolean update(String sql, List<Value[]> executions, KeyColumns keys, Consumer<UpdateResult> outcome)
             throws SQLException {
-        if (executions.isEmpty()) {
+        // H2 cannot run every DDL statement twice, and its own cache keeps the other statements without parameters.
+        if (executions.isEmpty() || (executions.size() == 1 && executions.get(0).length == 0)) {
             UnsupportedStatements.check(sql);
             return plain.runChecked(sql, h2 -> {
                 outcome.accept(null);

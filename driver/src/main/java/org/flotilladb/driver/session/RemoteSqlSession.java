@@ -193,6 +193,11 @@ public final class RemoteSqlSession implements SqlSession {
 
     @Override
     public void close() {
-        link.close();
+        try {
+            // Its results then report a closed object, and not a closed database.
+            h2.close();
+        } catch (SQLException e) {
+            link.close();
+        }
     }
 }

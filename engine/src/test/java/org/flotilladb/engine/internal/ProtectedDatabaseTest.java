@@ -142,7 +142,7 @@ class ProtectedDatabaseTest {
         assertEquals(
                 "There is no statement SELCT (did you mean SELECT?).",
                 fails(session, "SELCT 1").getMessage());
-        assertEquals("42000", fails(session, "CREATE TABEL T(ID INT)").getSQLState());
+        assertEquals("42001", fails(session, "CREATE TABEL T(ID INT)").getSQLState());
     }
 
     @Test

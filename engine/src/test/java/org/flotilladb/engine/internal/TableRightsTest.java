@@ -68,6 +68,26 @@ class TableRightsTest {
     }
 
     @Test
+    void temporaryTableKeepsNoRevokedRight() throws SQLException {
+        SqlSession other = fixture.session(fixture.process());
+        run(other, "GRANT SELECT ON SECRET TO APP", "CREATE DOMAIN AMOUNT AS INT");
+        run(
+                owner,
+                "CREATE LOCAL TEMPORARY TABLE NOTES(ID INT PRIMARY KEY)",
+                "INSERT INTO NOTES VALUES (1)",
+                "TABLE SECRET");
+        run(other, "REVOKE SELECT ON SECRET FROM APP");
+        assertEquals(NOT_ENOUGH_RIGHTS, fails(owner, "TABLE SECRET").getErrorCode());
+        assertEquals("23505", fails(owner, "INSERT INTO NOTES VALUES (1)").getSQLState());
+
+        run(other, "GRANT SELECT ON SECRET TO APP");
+        run(owner, "CREATE LOCAL TEMPORARY TABLE PRICES(A AMOUNT)");
+        run(other, "DROP DOMAIN AMOUNT", "REVOKE SELECT ON SECRET FROM APP");
+        assertEquals("55000", fails(owner, "TABLE SECRET").getSQLState());
+        assertEquals(NOT_ENOUGH_RIGHTS, fails(owner, "TABLE SECRET").getErrorCode());
+    }
+
+    @Test
     void everyUserCanCreateTemporaryTables() throws SQLException {
         run(
                 owner,

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sessions at nodes in processes with a heap of 512 MB, which end, fail, or have clients that want too much. */
-@Tag("slow")
+@Tag("sessions")
 @Timeout(600)
 class SessionFaultsTest {
 
@@ -180,8 +180,7 @@ class SessionFaultsTest {
     private static void stall(ClusterNetwork client, String address, int session) throws Exception {
         OpenSession.Builder open = OpenSession.newBuilder()
                 .setDatabase("main")
-                .setUser("SA")
-                .setPasswordHash(ByteString.copyFrom(DatabaseUsers.passwordHash("SA", "")));
+                .setPasswordHash(ByteString.copyFrom(DatabaseUsers.passwordHash("", "")));
         SessionResponse opened = send(
                 client, address, SessionRequest.newBuilder().setSession(session).setOpen(open));
         assertTrue(opened.hasOpened(), opened.toString());

@@ -76,6 +76,7 @@ class SessionsAtNodesTest {
         Connection session = connect("NODE");
         execute(session, "CREATE SCHEMA shop; SET SCHEMA shop; CREATE SEQUENCE s; CREATE TABLE t (id INT PRIMARY KEY)");
         execute(session, "SET @rate = 1.5; SET TIME ZONE 'Asia/Tokyo'; CALL NEXT VALUE FOR s");
+        execute(session, "CREATE SEQUENCE dropped; CALL NEXT VALUE FOR dropped; DROP SEQUENCE dropped");
         session.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
         session.setAutoCommit(false);
         PreparedStatement insert = session.prepareStatement("INSERT INTO t VALUES (?)");

@@ -415,7 +415,7 @@ class StatementContractTest {
 
     @Test
     void sqlErrorsKeepCodeAndState() {
-        assertState("42001", 42001, "INSERT t VALUES (1)");
+        assertState("42001", 42001, "SELEC 1");
         assertState("42S02", 42102, "SELECT * FROM nowhere");
         assertState("42S22", 42122, "SELECT nothing FROM t");
         assertState("22012", 22012, "SELECT 1 / (id - id) FROM (VALUES 1) AS x (id)");

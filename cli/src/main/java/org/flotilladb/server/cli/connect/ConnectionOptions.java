@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
+import org.flotilladb.driver.keyspace.KeysRefusedException;
 import org.flotilladb.driver.keyspace.NodeReports;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -143,6 +145,13 @@ public final class ConnectionOptions {
                         admin.stores(), admin.settings(), admin::regions, reports.storeIds(hosts));
             } catch (KeySpaceException e) {
                 return e.getMessage().replaceAll("\\.$", "");
+            } catch (KeysRefusedException e) {
+                try (Connection connection = openExisting(NodeAddresses.url(command, given));
+                        ResultSet ready = connection.createStatement().executeQuery("SELECT FLOTILLA_READY()")) {
+                    return ready.next() && ready.getBoolean(1)
+                            ? null
+                            : "Regions lack replicas; an administrator sees which";
+                }
             }
         });
     }
@@ -168,6 +177,8 @@ public final class ConnectionOptions {
         try (KeySpace cluster = cluster(command, given)) {
             List<String> names = SqlDatabases.names(cluster);
             return names.isEmpty() ? null : NodeAddresses.url(command, given) + "/" + names.get(0);
+        } catch (KeysRefusedException e) {
+            return NodeAddresses.url(command, given);
         }
     }
 

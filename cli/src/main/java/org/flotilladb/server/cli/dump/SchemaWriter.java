@@ -52,7 +52,8 @@ final class SchemaWriter {
         schema.tables.forEach((name, table) -> schemas.putIfAbsent(name.schema(), table.line));
         schema.views.forEach((name, view) -> schemas.putIfAbsent(name.schema(), view.line()));
         schema.sequences.forEach((name, sequence) -> schemas.putIfAbsent(name.schema(), sequence.line));
-        schemas.remove(target.defaultSchema());
+        // The owner of a schema need not have the right to create one.
+        target.schemas().forEach(schemas::remove);
         schemas.forEach((name, line) -> target.require("CREATE SCHEMA IF NOT EXISTS " + quoted(name), line));
         schema.sequences.forEach((name, sequence) -> {
             if (sequence.column == null && sequence.options != null) {

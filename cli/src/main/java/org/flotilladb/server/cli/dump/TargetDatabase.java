@@ -162,6 +162,12 @@ final class TargetDatabase {
         }
     }
 
+    List<String> schemas() {
+        return query("SELECT SCHEMA_NAME FROM INFORMATION_SCHEMA.SCHEMATA", 1).stream()
+                .map(row -> row[0])
+                .toList();
+    }
+
     /** Returns TABLE, VIEW or SEQUENCE for each object that exists. */
     Map<ObjectName, String> objects() {
         Map<ObjectName, String> objects = new HashMap<>();

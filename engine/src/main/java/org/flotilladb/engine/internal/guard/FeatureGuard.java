@@ -70,8 +70,8 @@ public final class FeatureGuard {
         return new SQLException(
                 "There is no statement " + refusal.feature()
                         + (nearest == null ? "." : " (did you mean " + nearest + "?)."),
-                "42000",
-                ErrorCode.SYNTAX_ERROR_1);
+                "42001",
+                ErrorCode.SYNTAX_ERROR_2);
     }
 
     /** Each change of the setting raises the epoch of the catalog, so most calls need no request. */

@@ -53,7 +53,10 @@ public final class TemporaryTableCopier {
         inOrder.sort((a, b) -> Integer.compare(a.getId(), b.getId()));
         List<String> constraints = new ArrayList<>();
         for (Table table : inOrder) {
-            run(to, table.getCreateSQL());
+            // H2 has parsed this definition before, with the rights of the user.
+            try (CreateTableRights rights = CreateTableRights.raise(to)) {
+                run(to, table.getCreateSQL());
+            }
             Table copy =
                     to.getDatabase().getSchema(table.getSchema().getName()).resolveTableOrView(to, table.getName());
             copy.setOnCommitDrop(table.getOnCommitDrop());

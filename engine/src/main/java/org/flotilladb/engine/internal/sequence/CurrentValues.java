@@ -44,7 +44,8 @@ public final class CurrentValues {
     @SuppressWarnings("unchecked")
     public static void write(SessionLocal from, RowWriter out) {
         Map<Sequence, Value> known = (Map<Sequence, Value>) H2Fields.CURRENT_SEQUENCE_VALUES.get(from);
-        Map<Sequence, Value> values = known == null ? Map.of() : new HashMap<>(known);
+        Map<Sequence, Value> values = known == null ? new HashMap<>() : new HashMap<>(known);
+        values.keySet().removeIf(sequence -> !sequence.isValid());
         TypedValues.write(out, from.getLastIdentity(), null);
         out.number(values.size());
         values.forEach((sequence, value) -> {

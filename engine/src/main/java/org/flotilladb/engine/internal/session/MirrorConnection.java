@@ -283,7 +283,7 @@ final class MirrorConnection {
         }
     }
 
-    /** Moves to another mirror, unless the temporary tables of the session do not fit its catalog. */
+    /** Moves to another mirror. An administrator stays if its temporary tables do not fit its catalog. */
     private void moveTo(CatalogMirror newest) throws SQLException {
         if (newest == mirror) {
             return;
@@ -296,12 +296,19 @@ final class MirrorConnection {
         DatabaseSettings current = DatabaseSettings.of(newest.database());
         JdbcConnection next = newest.connect(user, settings);
         current.applyTo(newest.database());
-        if (!copyTemporaryTables(oldSession, (SessionLocal) next.getSession())) {
-            // The session stays on the old mirror, where it can read and drop its temporary tables.
+        boolean fits = copyTemporaryTables(oldSession, (SessionLocal) next.getSession());
+        if (!fits) {
             SessionLocal unused = (SessionLocal) next.getSession();
+            boolean isAdmin = unused.getUser().isAdmin();
             CatalogMirror.closeConnection(next);
             newest.forget(unused);
-            return;
+            if (isAdmin) {
+                // The session stays on the old mirror, where it can read and drop its temporary tables.
+                return;
+            }
+            // On the old mirror, the user would keep its rights after a REVOKE.
+            next = newest.connect(user, settings);
+            current.applyTo(newest.database());
         }
         // Later calls of the old session come from H2, when it closes the session.
         oldMirror.state(oldSession).pass().passes(null, null);
@@ -310,6 +317,12 @@ final class MirrorConnection {
         earlier.add(() -> leave(oldMirror, old, oldSession));
         if (earlier.size() > MAX_EARLIER) {
             earlier.remove().run();
+        }
+        if (!fits) {
+            throw new SQLException(
+                    "The temporary tables of this session were dropped, because they need an object or a right that no longer"
+                            + " exists: create them again.",
+                    "55000");
         }
     }
 
