@@ -1,7 +1,8 @@
 package org.flotilladb.driver.session;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,13 +11,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.NodeStatusResponse;
+import org.flotilladb.proto.SessionAction;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.StatementShape;
 import org.flotilladb.proto.netty.ClientSecurity;
@@ -31,6 +33,9 @@ public final class SessionCluster implements AutoCloseable {
     /** A statement may take any time. Pings notice a node that has fallen silent. */
     private static final long NO_TIMEOUT_MS = TimeUnit.DAYS.toMillis(365);
 
+    /** Longer than an election. */
+    private static final long CUT_OFF_MS = 4000;
+
     private static final int MAX_SHAPES = 2000;
     private static final int MAX_SHAPE_CHARS = 8192;
 
@@ -42,8 +47,14 @@ public final class SessionCluster implements AutoCloseable {
     record Reply(Envelope response, @Nullable Failure failure) {}
 
     private static final class NodeState {
-        final AtomicInteger waiting = new AtomicInteger();
+        /** The requests of sessions without a response, with their sessions. */
+        final Map<CompletableFuture<Reply>, Long> waiting = new ConcurrentHashMap<>();
+
         volatile boolean serves;
+
+        /** The number of its last failure among those of all nodes. */
+        volatile long lastFailure;
+
         volatile long nextProbeNs = System.nanoTime();
     }
 
@@ -51,6 +62,7 @@ public final class SessionCluster implements AutoCloseable {
     private final List<String> hosts;
     private final Map<String, NodeState> nodes = new ConcurrentHashMap<>();
     private final AtomicLong sessionIds = new AtomicLong();
+    private final AtomicLong failures = new AtomicLong();
 
     /** Guarded by itself. */
     private final Map<String, StatementShape> shapes = new LinkedHashMap<>(16, 0.75f, true);
@@ -76,7 +88,7 @@ public final class SessionCluster implements AutoCloseable {
     /** The transport closes a connection on which a request gets no byte back. */
     private void ping() {
         nodes.forEach((address, node) -> {
-            if (node.waiting.get() > 0) {
+            if (!node.waiting.isEmpty()) {
                 var unused = probe(address);
             }
         });
@@ -96,24 +108,21 @@ public final class SessionCluster implements AutoCloseable {
         return nodes.computeIfAbsent(address, absent -> new NodeState());
     }
 
-    /** The nodes in the order in which a session tries them. */
+    /** The nodes in the order in which a session tries them. A node that has just failed may be silent, which takes seconds to notice. */
     List<String> candidates() {
         Set<String> all = new LinkedHashSet<>(List.of(preferred));
         all.addAll(hosts);
         all.addAll(members);
-        List<String> ordered = new ArrayList<>(all);
-        ordered.stream().filter(address -> !node(address).serves).toList().forEach(address -> {
-            ordered.remove(address);
-            ordered.add(address);
-        });
-        return ordered;
+        Map<String, Long> ranks = new HashMap<>();
+        all.forEach(address -> ranks.put(address, node(address).serves ? -1 : node(address).lastFailure));
+        return all.stream().sorted(Comparator.comparing(ranks::get)).toList();
     }
 
     void opened(String address, List<String> allNodes) {
         preferred = address;
         members = allNodes;
         nodes.entrySet()
-                .removeIf(each -> each.getValue().waiting.get() == 0
+                .removeIf(each -> each.getValue().waiting.isEmpty()
                         && !hosts.contains(each.getKey())
                         && !allNodes.contains(each.getKey())
                         && !address.equals(each.getKey()));
@@ -136,12 +145,39 @@ public final class SessionCluster implements AutoCloseable {
 
     void avoid(String address) {
         node(address).serves = false;
+        node(address).lastFailure = failures.incrementAndGet();
     }
 
     CompletableFuture<Reply> probe(String address) {
         return request(address, STATUS, STATUS_TIMEOUT_MS).thenApply(reply -> {
-            node(address).serves = reply.response.getStatusResponse().getServesSessions();
+            NodeStatusResponse status = reply.response.getStatusResponse();
+            node(address).serves = status.getServesSessions();
+            if (status.getPlacementSilentMs() > CUT_OFF_MS) {
+                members.stream().filter(other -> !other.equals(address)).forEach(other -> leaveFor(address, other));
+            }
             return reply;
+        });
+    }
+
+    /** A node that is cut off from the majority still answers its clients, and would let their statements wait until they time out. */
+    private void leaveFor(String address, String other) {
+        var unused = request(other, STATUS, STATUS_TIMEOUT_MS).thenAccept(reply -> {
+            NodeStatusResponse status = reply.response.getStatusResponse();
+            if (!status.getServesSessions() || status.getPlacementSilentMs() > CUT_OFF_MS / 2) {
+                return;
+            }
+            node(other).serves = true;
+            preferred = other;
+            avoid(address);
+            Failure loss =
+                    new Failure(Failure.Kind.LOST, "the node at " + address + " is cut off from the other nodes");
+            Map.copyOf(node(address).waiting).forEach((waiting, session) -> {
+                if (waiting.complete(new Reply(Envelope.getDefaultInstance(), loss))) {
+                    var ignored = request(
+                            address,
+                            SessionRequest.newBuilder().setSession(session).setAction(SessionAction.SESSION_CLOSE));
+                }
+            });
         });
     }
 
@@ -152,19 +188,20 @@ public final class SessionCluster implements AutoCloseable {
     private CompletableFuture<Reply> request(String address, Envelope request, long timeoutMs) {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
         NodeState node = node(address);
-        int counted = request.hasSessionRequest() ? 1 : 0;
-        node.waiting.addAndGet(counted);
+        if (request.hasSessionRequest()) {
+            node.waiting.put(reply, request.getSessionRequest().getSession());
+        }
         network.transport().request(address, request, timeoutMs, new MessageTransport.ResponseHandler() {
             @Override
             public void onResponse(Envelope response) {
-                node.waiting.addAndGet(-counted);
+                node.waiting.remove(reply);
                 reply.complete(new Reply(response, null));
             }
 
             @Override
             public void onFailure(Failure failure) {
-                node.waiting.addAndGet(-counted);
-                node.serves = false;
+                node.waiting.remove(reply);
+                avoid(address);
                 reply.complete(new Reply(Envelope.getDefaultInstance(), failure));
             }
         });
