@@ -88,6 +88,15 @@ class TableRightsTest {
     }
 
     @Test
+    void defaultOfTemporaryTableKeepsNoRevokedRight() throws SQLException {
+        SqlSession other = fixture.session(fixture.process());
+        run(other, "GRANT SELECT ON SECRET TO APP");
+        run(owner, "CREATE LOCAL TEMPORARY TABLE PEEK(ID INT DEFAULT (SELECT MAX(ID) FROM SECRET))");
+        run(other, "REVOKE SELECT ON SECRET FROM APP");
+        assertEquals("55000", fails(owner, "INSERT INTO PEEK DEFAULT VALUES").getSQLState());
+    }
+
+    @Test
     void everyUserCanCreateTemporaryTables() throws SQLException {
         run(
                 owner,

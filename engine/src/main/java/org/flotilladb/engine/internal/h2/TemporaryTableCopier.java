@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.h2;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.RowCodec;
+import org.h2.command.Command;
 import org.h2.constraint.Constraint;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
@@ -53,9 +54,10 @@ public final class TemporaryTableCopier {
         inOrder.sort((a, b) -> Integer.compare(a.getId(), b.getId()));
         List<String> constraints = new ArrayList<>();
         for (Table table : inOrder) {
-            // H2 has parsed this definition before, with the rights of the user.
+            // The parser checks the user's present rights for the subqueries of the definition.
+            Command create = to.prepareLocal(table.getCreateSQL());
             try (CreateTableRights rights = CreateTableRights.raise(to)) {
-                run(to, table.getCreateSQL());
+                create.executeUpdate(null);
             }
             Table copy =
                     to.getDatabase().getSchema(table.getSchema().getName()).resolveTableOrView(to, table.getName());
