@@ -50,7 +50,7 @@ enum UrlSetting {
             Scope.REMOTE,
             Type.TEXT,
             "",
-            "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users who are no administrators of a cluster with certificates",
+            "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users without `ADMIN` in a cluster with certificates",
             "CLIENT",
             "NODE"),
     SERVE_SESSIONS(

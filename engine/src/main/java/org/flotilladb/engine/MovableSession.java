@@ -27,7 +27,7 @@ public interface MovableSession extends SqlSession {
 
     void restore(KeptState state) throws SQLException;
 
-    /** The argument for {@link SqlDatabase#resume}. Whoever can forge it can be any user. */
+    /** The argument for {@link SqlDatabase#resume}. A client must not be able to forge it, because it names the user. */
     byte[] login();
 
     /** Lets the running statement pause for this time after each 50 ms of work; 0 ends that. Any thread. */

@@ -31,7 +31,7 @@ public final class UserRights implements AccessRights {
         static final Grant NONE = new Grant(Level.NOTHING, KeyScope.ALL);
     }
 
-    /** Who has logged in. */
+    /** The user of the connection. */
     public record UserIdentity(String database, String user, boolean byCertificate) {}
 
     private final UserIdentity identity;
