@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Types;
 import java.util.UUID;
+import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.memory.MemoryKeySpace;
@@ -127,6 +128,17 @@ class ProtectedDatabaseTest {
     }
 
     @Test
+    void textIsCheckedAgainInAnotherMode() throws SQLException {
+        fixture.cluster.protect();
+        SqlDatabase database = fixture.process();
+        SqlSession session = fixture.session(database);
+        String sql = "SELECT 1 AS [it's], FILE_READ('y') AS [it's]";
+        assertEquals("42001", fails(session, sql).getSQLState());
+        run(fixture.session(database), "SET MODE MSSQLServer");
+        assertEquals("42501", fails(session, sql).getSQLState());
+    }
+
+    @Test
     void preparedNameHidesNoStatement() throws SQLException {
         fixture.cluster.protect();
         SqlSession session = fixture.session();
@@ -162,6 +174,7 @@ class ProtectedDatabaseTest {
         run(session, ALIAS);
         check(session, "SELECT TWICE(2)", "4");
         check(fixture.session(), "SELECT TWICE(2)", "4");
+        assertEquals("90031", fails(session, "CALL FILE_READ('x')").getSQLState());
         ClusterSettings.ALLOW_JAVA.set(administrator, false);
         assertEquals("42501", fails(session, "CALL FILE_READ('x')").getSQLState());
         assertEquals("42501", assertThrows(SQLException.class, fixture::session).getSQLState());

@@ -51,9 +51,6 @@ public final class FlotillaSession implements MovableSession {
     private final Staleness staleness = new Staleness();
     private final MirrorConnection connection;
     private final StatementRunner runner;
-    /** The last text that {@link #checkFeatures} has allowed, or null. */
-    private String allowedSql;
-
     /** Null after a statement that may have changed it. */
     private KeptState kept;
 
@@ -166,7 +163,6 @@ public final class FlotillaSession implements MovableSession {
     private StatementDescription describe(String sql, StatementLoop<?> loop) throws SQLException {
         checkOpen();
         connection.checkUser();
-        checkFeatures(sql);
         database.statistics().used();
         return loop.describe();
     }
@@ -190,14 +186,6 @@ public final class FlotillaSession implements MovableSession {
     private void audit(String sql, StatementDescription statement, String sqlState) {
         if (statement.has(Trait.AUDITED) && database.keySpace().isProtected() && !closed) {
             database.keySpace().audit(database.name(), user, sql, sqlState);
-        }
-    }
-
-    /** Compares by identity: prepared statements pass the same object each time. */
-    @SuppressWarnings("StringEquality")
-    private void checkFeatures(String sql) throws SQLException {
-        if (sql != allowedSql) {
-            allowedSql = database.guard().check(sql, h2Session().getDatabase()) ? sql : null;
         }
     }
 

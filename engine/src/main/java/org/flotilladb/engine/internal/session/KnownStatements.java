@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.session;
 
+import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
@@ -15,9 +17,10 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, null, null, null, null);
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, false, null, null, null, null);
 
     /**
+     * @param isRestricted whether the text uses a feature that the cluster allows now, but may forbid later
      * @param reads how earlier executions have read; null unless the statement is a query
      * @param results null unless the statement only reads
      * @param values null for an operation without a text
@@ -25,12 +28,14 @@ final class KnownStatements {
      */
     record Known(
             StatementDescription description,
+            boolean isRestricted,
             NewestReadExecutor.ReadHistory reads,
             LargeResults results,
             EarlyValues values,
             WriteShortcuts shortcuts) {}
 
     private final JdbcConnection h2;
+    private final FeatureGuard guard;
     private final SessionLocal session;
     private final Map<String, Known> recent = new LinkedHashMap<>(16, 0.75f, true);
     private String lastSql;
@@ -40,7 +45,8 @@ final class KnownStatements {
 
     private int sessionId;
 
-    KnownStatements(JdbcConnection h2) {
+    KnownStatements(JdbcConnection h2, FeatureGuard guard) {
+        this.guard = guard;
         this.h2 = h2;
         this.session = (SessionLocal) h2.getSession();
     }
@@ -65,15 +71,18 @@ final class KnownStatements {
         return last;
     }
 
-    /** The caller has passed the gate of the mirror. */
-    Known get(String sql) {
-        if (find(sql) != null) {
-            return sql == null ? NO_TEXT : last;
+    /** The caller has passed the gate of the mirror. The guard sees the text in the mode in which this mirror parses it. */
+    Known get(String sql) throws SQLException {
+        Known found = find(sql);
+        boolean isRestricted = (found == null || found.isRestricted) && !guard.check(sql, session.getDatabase());
+        if (found != null) {
+            return found;
         }
         StatementDescription description = StatementAnalyzer.describe(h2, sql);
         boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
         Known known = new Known(
                 description,
+                isRestricted,
                 isQuery ? new NewestReadExecutor.ReadHistory() : null,
                 description.onlyReads() ? new LargeResults() : null,
                 new EarlyValues(),

@@ -76,7 +76,7 @@ final class MirrorConnection {
         mirror.entered();
         h2 = connection;
         session = (SessionLocal) connection.getSession();
-        statements = new KnownStatements(connection);
+        statements = new KnownStatements(connection, database.guard());
         mirror.state(session).takeStaleness(staleness);
         mirror.state(session).useGate(gate);
         if (!pushesDown) {

@@ -65,7 +65,7 @@ final class StatementLoop<T> {
     /** Describes the statement on the present mirror, which may be outdated. */
     StatementDescription describe() throws SQLException {
         Known known = connection.statements().find(sql);
-        if (known != null) {
+        if (known != null && !known.isRestricted()) {
             description = known.description();
             return description;
         }
@@ -80,7 +80,7 @@ final class StatementLoop<T> {
         }
     }
 
-    private Known described() {
+    private Known described() throws SQLException {
         Known known = connection.statements().get(sql);
         description = known.description();
         return known;
