@@ -1,5 +1,7 @@
 package org.flotilladb.proto;
 
+import java.util.concurrent.CompletableFuture;
+
 /**
  * Sends messages and requests to other nodes, by address ({@code host:port}). Its methods do not block, and any thread may call
  * them. A handler runs on a thread of the transport, or on the caller's thread if the result is known immediately. Handlers must
@@ -18,8 +20,33 @@ public interface MessageTransport extends AutoCloseable {
      */
     void request(String address, Envelope request, long timeoutMs, ResponseHandler handler);
 
+    /** Like {@link #request}. The future never fails, and completes on the thread that would run the handler. */
+    default CompletableFuture<Reply> ask(String address, Envelope request, long timeoutMs) {
+        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        request(address, request, timeoutMs, new ResponseHandler() {
+            @Override
+            public void onResponse(Envelope response) {
+                reply.complete(new Reply(response, null));
+            }
+
+            @Override
+            public void onFailure(Failure failure) {
+                reply.complete(new Reply(Envelope.getDefaultInstance(), failure));
+            }
+        });
+        return reply;
+    }
+
     @Override
     void close();
+
+    /**
+     * The outcome of a request.
+     *
+     * @param response empty after a failure
+     * @param failure null after a response
+     */
+    record Reply(Envelope response, Failure failure) {}
 
     /** Receives the outcome of one request. */
     interface ResponseHandler {

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
@@ -396,23 +395,12 @@ class RightsAtNodesTest {
     }
 
     private static Envelope send(ClusterNetwork client, Envelope request) throws Exception {
-        CompletableFuture<Envelope> reply = new CompletableFuture<>();
-        client.transport().request(address, request, 60_000, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                reply.complete(response);
-            }
-
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                if (failure.kind() == MessageTransport.Failure.Kind.CLOSED) {
-                    reply.complete(Envelope.getDefaultInstance());
-                } else {
-                    reply.completeExceptionally(new AssertionError(failure.message() + ": " + request));
-                }
-            }
-        });
-        return reply.get();
+        MessageTransport.Reply reply =
+                client.transport().ask(address, request, 60_000).get();
+        assertTrue(
+                reply.failure() == null || reply.failure().kind() == MessageTransport.Failure.Kind.CLOSED,
+                () -> reply.failure() + ": " + request);
+        return reply.response();
     }
 
     private static ClusterNetwork logIn(String database, String user) throws SQLException {

@@ -80,23 +80,17 @@ public final class NodeReports {
         Envelope request = Envelope.newBuilder()
                 .setStatusRequest(NodeStatusRequest.getDefaultInstance())
                 .build();
-        Map<String, CompletableFuture<Report>> asked = new LinkedHashMap<>();
-        for (String address : addresses) {
-            CompletableFuture<Report> answer = new CompletableFuture<>();
-            asked.put(address, answer);
-            transport.request(address, request, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-                @Override
-                public void onResponse(Envelope response) {
-                    answer.complete(new Report(response.getStatusResponse(), "", null));
-                }
-
-                @Override
-                public void onFailure(MessageTransport.Failure failure) {
-                    answer.complete(new Report(null, reason(address, failure.message()), failure.kind()));
-                }
-            });
-        }
-        asked.forEach((address, answer) -> reports.put(address, BlockingCalls.await(answer)));
+        Map<String, CompletableFuture<MessageTransport.Reply>> asked = new LinkedHashMap<>();
+        addresses.forEach(address -> asked.put(address, transport.ask(address, request, TIMEOUT_MS)));
+        asked.forEach((address, answer) -> {
+            MessageTransport.Reply reply = BlockingCalls.await(answer);
+            MessageTransport.Failure failure = reply.failure();
+            reports.put(
+                    address,
+                    failure == null
+                            ? new Report(reply.response().getStatusResponse(), "", null)
+                            : new Report(null, reason(address, failure.message()), failure.kind()));
+        });
     }
 
     /** Removes the address from the message of a failure, because the reader already knows it. */

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
 import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.MessageTransport.Failure;
+import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.SessionAction;
@@ -42,9 +42,6 @@ public final class SessionCluster implements AutoCloseable {
     private static final Envelope STATUS = Envelope.newBuilder()
             .setStatusRequest(NodeStatusRequest.getDefaultInstance())
             .build();
-
-    /** The outcome of a request. The response is empty after a failure. */
-    record Reply(Envelope response, @Nullable Failure failure) {}
 
     private static final class NodeState {
         /** The requests of sessions without a response, with their sessions. */
@@ -150,7 +147,7 @@ public final class SessionCluster implements AutoCloseable {
 
     CompletableFuture<Reply> probe(String address) {
         return request(address, STATUS, STATUS_TIMEOUT_MS).thenApply(reply -> {
-            NodeStatusResponse status = reply.response.getStatusResponse();
+            NodeStatusResponse status = reply.response().getStatusResponse();
             node(address).serves = status.getServesSessions();
             if (status.getPlacementSilentMs() > CUT_OFF_MS) {
                 members.stream().filter(other -> !other.equals(address)).forEach(other -> leaveFor(address, other));
@@ -162,7 +159,7 @@ public final class SessionCluster implements AutoCloseable {
     /** A node that is cut off from the majority still answers its clients, and would let their statements wait until they time out. */
     private void leaveFor(String address, String other) {
         var unused = request(other, STATUS, STATUS_TIMEOUT_MS).thenAccept(reply -> {
-            NodeStatusResponse status = reply.response.getStatusResponse();
+            NodeStatusResponse status = reply.response().getStatusResponse();
             if (!status.getServesSessions() || status.getPlacementSilentMs() > CUT_OFF_MS / 2) {
                 return;
             }
@@ -186,26 +183,18 @@ public final class SessionCluster implements AutoCloseable {
     }
 
     private CompletableFuture<Reply> request(String address, Envelope request, long timeoutMs) {
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
+        CompletableFuture<Reply> reply = network.transport().ask(address, request, timeoutMs);
         NodeState node = node(address);
         if (request.hasSessionRequest()) {
             node.waiting.put(reply, request.getSessionRequest().getSession());
         }
-        network.transport().request(address, request, timeoutMs, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                node.waiting.remove(reply);
-                reply.complete(new Reply(response, null));
-            }
-
-            @Override
-            public void onFailure(Failure failure) {
-                node.waiting.remove(reply);
+        return reply.thenApply(outcome -> {
+            node.waiting.remove(reply);
+            if (outcome.failure() != null) {
                 avoid(address);
-                reply.complete(new Reply(Envelope.getDefaultInstance(), failure));
             }
+            return outcome;
         });
-        return reply;
     }
 
     /** Has only what depends on the text alone. */
