@@ -24,13 +24,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
-import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.ExecuteStatement;
-import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.OpenSession;
+import org.flotilladb.proto.MessageGroup;
+import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.SessionResponse;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
@@ -140,6 +140,7 @@ class SessionFaultsTest {
     @Test
     void nodeServesOthersBesideGreedyIdleAndStalledClients() throws Exception {
         List<Connection> idle = new ArrayList<>();
+        CompletableFuture<Void> end = new CompletableFuture<>();
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, 1);
                 Connection other = DriverManager.getConnection(cluster.url(AT_NODE));
                 Connection greedy = DriverManager.getConnection(cluster.url(AT_NODE));
@@ -151,9 +152,7 @@ class SessionFaultsTest {
                 idle.add(DriverManager.getConnection(cluster.url(AT_NODE)));
                 assertEquals("1", value(idle.get(i), "SELECT id FROM t WHERE id = 1"));
             }
-            for (int session = 1; session <= 20; session++) {
-                stall(stalled, cluster.address(0), session);
-            }
+            stall(stalled, cluster.address(0), end);
             for (String sql : List.of(
                     "SELECT a.v || b.v, COUNT(*) FROM t a, t b GROUP BY a.v || b.v",
                     "SELECT CARDINALITY(ARRAY_AGG(a.v || b.v)) FROM t a, t b",
@@ -169,44 +168,76 @@ class SessionFaultsTest {
             assertEquals("5000", value(idle.get(0), "SELECT COUNT(*) FROM t"));
             assertEquals("5000", value(greedy, "SELECT COUNT(*) FROM t"));
             assertTrue(cluster.allRun(), cluster.logs());
+            end.complete(null);
         } finally {
+            end.complete(null);
             for (Connection connection : idle) {
                 connection.close();
             }
         }
     }
 
-    /** Takes the first page of a large result, and never asks for the next. */
-    private static void stall(ClusterNetwork client, String address, int session) throws Exception {
-        OpenSession.Builder open = OpenSession.newBuilder()
-                .setDatabase("main")
-                .setPasswordHash(ByteString.copyFrom(DatabaseUsers.passwordHash("", "")));
-        SessionResponse opened = send(
-                client, address, SessionRequest.newBuilder().setSession(session).setOpen(open));
-        assertTrue(opened.hasOpened(), opened.toString());
-        ExecuteStatement.Builder query = ExecuteStatement.newBuilder().setSql("SELECT * FROM t, SYSTEM_RANGE(1, 10)");
-        assertTrue(send(
-                        client,
-                        address,
-                        SessionRequest.newBuilder().setSession(session).setExecute(query))
-                .hasPage());
+    /** Twenty sessions get the first page of a large result. Their client then reads no more from its socket. */
+    private static void stall(ClusterNetwork client, String address, CompletableFuture<Void> end) {
+        List<CompletableFuture<SessionResponse>> pages = new ArrayList<>();
+        List<RawSession> sessions = LongStream.range(0, 20)
+                .mapToObj(id -> RawSession.open(client, address, id))
+                .toList();
+        sessions.forEach(session -> pages.add(session.query("SELECT * FROM t, SYSTEM_RANGE(1, 10)")));
+        pages.forEach(page -> assertTrue(page.join().hasPage()));
+        // The group holds the requests back until each has its handler, which blocks the only thread that reads.
+        MessageGroup.run(() -> sessions.stream()
+                .map(session -> session.send(SessionRequest.newBuilder().setAnswer(ByteString.EMPTY))
+                        .thenRun(end::join))
+                .toList());
     }
 
-    private static SessionResponse send(ClusterNetwork client, String address, SessionRequest.Builder request)
-            throws Exception {
-        CompletableFuture<SessionResponse> reply = new CompletableFuture<>();
-        Envelope envelope = Envelope.newBuilder().setSessionRequest(request).build();
-        client.transport().request(address, envelope, 60_000, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                reply.complete(response.getSessionResponse());
+    @Test
+    void openTransactionCommitsAfterSigterm() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.start(folder, 1);
+                Connection session = DriverManager.getConnection(cluster.url(AT_NODE));
+                ClusterNetwork observer = ClusterNetwork.open(DatabaseAccess.security(cluster.url("main"), null))) {
+            execute(session, "CREATE TABLE t (id INT PRIMARY KEY)");
+            session.setAutoCommit(false);
+            execute(session, "INSERT INTO t VALUES (1)");
+            CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> cluster.stop(0));
+            Envelope status = Envelope.newBuilder()
+                    .setStatusRequest(NodeStatusRequest.getDefaultInstance())
+                    .build();
+            while (observer.transport()
+                    .ask(cluster.address(0), status, 60_000)
+                    .get()
+                    .response()
+                    .getStatusResponse()
+                    .getServesSessions()) {
+                Thread.yield();
             }
+            execute(session, "INSERT INTO t VALUES (2)");
+            session.commit();
+            assertEquals(0, exit.get());
+            cluster.start(0);
+            cluster.awaitSql(60_000);
+            assertEquals("2", value(session, "SELECT COUNT(*) FROM t"));
+        }
+    }
 
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                reply.completeExceptionally(new AssertionError(failure.message()));
+    @Test
+    void sessionLeavesNodeThatIsCutOffFromOthers() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.startLinked(folder, 3);
+                Connection admin = DriverManager.getConnection(cluster.url("main"));
+                Connection session = DriverManager.getConnection(cluster.url(AT_NODE))) {
+            execute(admin, "CREATE TABLE t (id INT PRIMARY KEY, n INT) AS VALUES (1, 0)");
+            for (int i = 0; i < 20; i++) {
+                execute(session, "UPDATE t SET n = n + 1");
             }
-        });
-        return reply.get();
+            String node =
+                    value(admin, "SELECT NODE FROM FLOTILLA_STATUS() WHERE NAME = 'sessions' AND STATUS_VALUE = '1'");
+            cluster.cutOff(IntStream.range(0, 3)
+                    .filter(i -> cluster.address(i).equals(node))
+                    .findAny()
+                    .orElseThrow());
+            execute(session, "UPDATE t SET n = n + 1");
+            assertEquals("21", value(session, "SELECT n FROM t"));
+        }
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,6 +20,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.flotilladb.FlotillaDataSource;
+import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.proto.SessionRequest;
+import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
@@ -189,6 +193,33 @@ class SessionsAtNodesTest {
                 assertEquals(i, rows.getInt(1));
             }
             assertFalse(rows.next());
+        }
+    }
+
+    @Test
+    @Tag("heavy")
+    void statementEndsAtLimitOfTemporaryFiles() throws SQLException {
+        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), limits.answerTimeoutMs(), 1 << 20));
+        Connection session = connect("NODE");
+        assertFails("53400", "1 MB", session, "SELECT x, REPEAT('x', 200) || x FROM SYSTEM_RANGE(1, 100000000)");
+        assertEquals("1", value(session, "SELECT 1"));
+    }
+
+    @Test
+    void nodeDropsSessionThatDoesNotTakeItsResult() throws SQLException {
+        start(1, limits -> new SessionLimits(10, limits.idleTransactionMs(), 50, limits.temporaryBytes()));
+        Connection counter = connect("CLIENT");
+        try (ClusterNetwork client = ClusterNetwork.open(ClientSecurity.NONE)) {
+            RawSession slow = RawSession.open(client, addresses.get(0), 1);
+            assertTrue(slow.query("SELECT REPEAT('x', 100) FROM SYSTEM_RANGE(1, 5000)")
+                    .join()
+                    .hasPage());
+            while (NodeStatus.sum(counter, "sessions") > 0) {
+                Thread.yield();
+            }
+            assertTrue(slow.send(SessionRequest.newBuilder().setAnswer(ByteString.EMPTY))
+                    .join()
+                    .hasGone());
         }
     }
 

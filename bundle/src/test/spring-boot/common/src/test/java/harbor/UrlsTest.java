@@ -82,7 +82,7 @@ class UrlsTest {
     }
 
     /** A bound socket that does not listen keeps its port from other processes, and lets a node listen on it. */
-    private static List<String> reserveAddresses(int count) throws Exception {
+    static List<String> reserveAddresses(int count) throws Exception {
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Socket reservation = new Socket();

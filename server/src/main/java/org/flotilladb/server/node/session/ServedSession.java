@@ -26,9 +26,6 @@ final class ServedSession {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServedSession.class);
 
-    /** A client that stops reading keeps a thread and a result for this time. */
-    private static final long ANSWER_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
-
     /** What a session needs from its node. */
     interface SessionOwner extends Executor {
         /** Opens the session, and returns the response. */
@@ -66,6 +63,7 @@ final class ServedSession {
     }
 
     private final SessionOwner owner;
+    private final long answerTimeoutMs;
     private volatile @Nullable SessionOperations operations;
     private volatile @Nullable Operation running;
 
@@ -85,7 +83,8 @@ final class ServedSession {
 
     private Runnable afterClose = () -> {};
 
-    ServedSession(SessionOwner owner) {
+    ServedSession(SessionOwner owner, long answerTimeoutMs) {
+        this.answerTimeoutMs = answerTimeoutMs;
         this.owner = owner;
     }
 
@@ -239,7 +238,7 @@ final class ServedSession {
     }
 
     private synchronized @Nullable ByteString awaitAnswer() {
-        long deadlineNs = System.nanoTime() + ANSWER_TIMEOUT_NS;
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(answerTimeoutMs);
         try {
             while (responder == null && whyEnded == null && deadlineNs - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadlineNs - System.nanoTime());

@@ -132,7 +132,8 @@ public final class SessionHost implements AutoCloseable {
                 ServedSession.respond(
                         responder, SessionResponse.newBuilder().setFailure(SqlFailures.encode(tooMany())));
             } else {
-                ServedSession session = new ServedSession(new OwnerOfSession(request.getSession()));
+                ServedSession session =
+                        new ServedSession(new OwnerOfSession(request.getSession()), limits.answerTimeoutMs());
                 own.put(request.getSession(), session);
                 sessions.add(session);
                 LockSupport.unpark(timer);

@@ -5,9 +5,10 @@ package org.flotilladb.server.node.session;
  *
  * @param maxSessions how many it keeps at a time; 0: it opens none. An idle session needs no place, because its client can open it again
  * @param idleTransactionMs after this time without a request, a transaction is rolled back
+ * @param answerTimeoutMs a client that stops reading keeps a thread and a result for this time
  * @param temporaryBytes for the files of large results and parameters
  */
-public record SessionLimits(int maxSessions, long idleTransactionMs, long temporaryBytes) {
+public record SessionLimits(int maxSessions, long idleTransactionMs, long answerTimeoutMs, long temporaryBytes) {
 
     static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
@@ -15,15 +16,15 @@ public record SessionLimits(int maxSessions, long idleTransactionMs, long tempor
     private static final long SESSION_BYTES = 256 << 10;
 
     public static final SessionLimits DEFAULT =
-            new SessionLimits((int) Math.min(10_000, HEAP_BYTES / SESSION_BYTES), 300_000, 4L << 30);
+            new SessionLimits((int) Math.min(10_000, HEAP_BYTES / SESSION_BYTES), 300_000, 30_000, 4L << 30);
 
     public static final SessionLimits NO_SESSIONS = DEFAULT.withMaxSessions(0);
 
     public SessionLimits withMaxSessions(int count) {
-        return new SessionLimits(count, idleTransactionMs, temporaryBytes);
+        return new SessionLimits(count, idleTransactionMs, answerTimeoutMs, temporaryBytes);
     }
 
     public SessionLimits withIdleTransactionMs(long timeoutMs) {
-        return new SessionLimits(maxSessions, timeoutMs, temporaryBytes);
+        return new SessionLimits(maxSessions, timeoutMs, answerTimeoutMs, temporaryBytes);
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class StatementWatch {
 
     /** H2 lets a throttled statement pause after each slice of this length. */
-    private static final int SLICE_MS = 50;
+    static final int SLICE_MS = 50;
 
     /** A pause also delays a cancellation. */
     private static final int MAX_PAUSE_MS = 2000;
@@ -60,7 +60,7 @@ final class StatementWatch {
             .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
             .max(Comparator.comparingLong(pool -> pool.getUsage().getMax()))
             .orElse(null);
-    private final double processors = Runtime.getRuntime().availableProcessors() * PROCESSOR_SHARE;
+    private final int processors = Runtime.getRuntime().availableProcessors();
     private final long maxTemporaryBytes;
 
     private Map<Operation, Watched> watched = new HashMap<>();
@@ -137,8 +137,12 @@ final class StatementWatch {
         List<Watched> computing = watched.values().stream()
                 .filter(each -> each.computedAtNs > sinceNs)
                 .toList();
-        int pauseMs = (int) Math.min(MAX_PAUSE_MS, Math.max(0, SLICE_MS * (computing.size() / processors - 1)));
+        int pauseMs = pauseMs(computing.size(), processors);
         computing.forEach(each -> each.session.throttle(pauseMs));
+    }
+
+    static int pauseMs(int statements, int processors) {
+        return (int) Math.min(MAX_PAUSE_MS, Math.max(0, SLICE_MS * (statements / (processors * PROCESSOR_SHARE) - 1)));
     }
 
     /** Only a full collection tells the live objects from garbage. */
