@@ -48,8 +48,11 @@ public final class ClusterVersion {
     /** Requests for which the leader takes the timestamp of their statement. */
     public static final int LATE_TIMESTAMPS = 5;
 
+    /** Requests for the sessions of other processes, and for the lock waits of a Store. */
+    public static final int INQUIRIES = 6;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 5;
+    public static final int HIGHEST = 6;
 
     private ClusterVersion() {}
 }

@@ -47,6 +47,11 @@ public final class NettyTransport implements MessageTransport {
         this.onClose = onClose;
     }
 
+    /** A transport with the same threads and login, and connections of its own. The caller closes it. */
+    public NettyTransport sibling() {
+        return new NettyTransport(threads, policy, security, () -> {});
+    }
+
     @Override
     public void send(String address, Envelope message) {
         if (!closed) {

@@ -81,6 +81,11 @@ public final class TlsCertificates {
                 + ": replace the files; a restart is not necessary.";
     }
 
+    /** When the first of the certificates expires. */
+    public Instant expiresAt() {
+        return current().expiresAt();
+    }
+
     private synchronized LoadedCertificates current() {
         long nowNs = System.nanoTime();
         if (nowNs - checkedNs >= CHECK_INTERVAL_NS) {

@@ -57,6 +57,7 @@ public final class Transaction {
     private long statementNumber;
 
     private volatile boolean ended;
+    private volatile long commitTs;
     private volatile boolean freesSpace;
     /** Whether the transaction has read versions that may be newer than every timestamp it knows. Guarded by this. */
     private boolean readsNewerVersions;
@@ -120,6 +121,16 @@ public final class Transaction {
     /** The start timestamp; 0 until the transaction needs one. */
     public synchronized long startTs() {
         return startTs;
+    }
+
+    /** 0 unless writes were committed. Any thread. */
+    public long commitTs() {
+        return commitTs;
+    }
+
+    /** The keys that an open transaction has locked. Any thread. */
+    public synchronized List<byte[]> lockedKeys() {
+        return ended ? List.of() : buffer.lockedKeys();
     }
 
     public TransactionClient client() {
@@ -745,10 +756,10 @@ public final class Transaction {
     private CompletableFuture<Void> commitFrom(long ts, long lockWaitMs) {
         TransactionCommitter committer =
                 new TransactionCommitter(regions, client.resolver(), client.commits(), commitInput(ts), lockWaitMs);
-        return committer
-                .run()
-                .whenComplete(
-                        (done, failure) -> committer.remaining().whenComplete((end, trouble) -> buffer.giveBack()));
+        return committer.run().whenComplete((done, failure) -> {
+            commitTs = committer.committedTs();
+            committer.remaining().whenComplete((end, trouble) -> buffer.giveBack());
+        });
     }
 
     private synchronized CommitInput commitInput(long ts) {

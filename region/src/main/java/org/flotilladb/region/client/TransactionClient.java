@@ -105,6 +105,10 @@ public final class TransactionClient {
         }
     }
 
+    public ClientEnvironment environment() {
+        return regionClient.environment();
+    }
+
     public PlacementClient placement() {
         return regionClient.placement();
     }

@@ -425,7 +425,7 @@ final class TransactionLocks {
             if (isWanted(attempt) && !changedSince) {
                 startHeartbeats();
                 if (changesSnapshot(response)) {
-                    return CompletableFuture.failedFuture(LockErrors.changed());
+                    return CompletableFuture.failedFuture(LockErrors.changed(part, response.getNewestCommitTs()));
                 }
                 isLate = attempt.isDone() || attempt.next() != part.get(0);
                 if (!isLate) {

@@ -553,6 +553,11 @@ public final class RaftGroup {
         return node.lowestMatch() != node.lastIndex();
     }
 
+    /** The number of entries that the slowest peer has not confirmed to this leader; 0 on a follower. */
+    public long lagEntries() {
+        return node.isLeader() ? node.lastIndex() - node.lowestMatch() : 0;
+    }
+
     /** On a leader: the peers that have not caught up. */
     public List<Long> behind(long maxLag) {
         if (!isAnyoneBehind()) {

@@ -234,7 +234,14 @@ final class RequestDispatcher {
                 return;
             }
             try {
-                placement.handle(request, answer);
+                if (request.hasListWaits()) {
+                    answer.accept(PlacementResponse.newBuilder()
+                            .setListWaits(regions.lockWaits()
+                                    .list(request.getListWaits().getPrefixesList()))
+                            .build());
+                } else {
+                    placement.handle(request, answer);
+                }
             } catch (StorageException | RaftInvariantException e) {
                 throw e;
             } catch (RuntimeException e) {

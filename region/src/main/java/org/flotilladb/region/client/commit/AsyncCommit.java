@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.ClusterVersion;
@@ -28,7 +29,7 @@ import org.flotilladb.region.client.routing.RegionClient;
 final class AsyncCommit implements Prewriter.Protocol {
     private final RegionClient client;
     private final LockResolver resolver;
-    private final CommitCounters counters;
+    private final LongConsumer onCommit;
     private final CommitBatcher batcher;
     private final Prewriter prewriter;
     private final ByteString primary;
@@ -44,12 +45,12 @@ final class AsyncCommit implements Prewriter.Protocol {
     AsyncCommit(
             RegionClient client,
             LockResolver resolver,
-            CommitCounters counters,
+            LongConsumer onCommit,
             CommitBatcher batcher,
             Prewriter prewriter) {
         this.client = client;
         this.resolver = resolver;
-        this.counters = counters;
+        this.onCommit = onCommit;
         this.batcher = batcher;
         this.prewriter = prewriter;
         this.primary = prewriter.primary();
@@ -128,7 +129,7 @@ final class AsyncCommit implements Prewriter.Protocol {
      * arrives after them, and waits for the latch in the Store.
      */
     private CompletableFuture<Void> committed(long commitTs) {
-        counters.countAsync();
+        onCommit.accept(commitTs);
         resolver.noteEnd(startTs, commitTs);
         if (isAwaited) {
             sendCommits(commitTs);

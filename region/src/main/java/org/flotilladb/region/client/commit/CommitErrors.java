@@ -23,8 +23,11 @@ final class CommitErrors {
         } else {
             why = error.getRefused();
         }
-        return new ClientException(
-                ClientException.Kind.CONFLICT, "The transaction was not committed, run it again: " + why + ".");
+        return ClientException.contended(
+                ClientException.Kind.CONFLICT,
+                "The transaction was not committed, run it again: " + why + ".",
+                error.hasConflict() ? error.getConflict().getKey() : error.getAlreadyExists(),
+                error.getConflict().getConflictCommitTs());
     }
 
     static ClientException unknownOutcome(ClientException why) {

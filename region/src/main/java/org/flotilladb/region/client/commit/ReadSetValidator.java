@@ -14,6 +14,7 @@ import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.ValidateRequest;
 import org.flotilladb.proto.ValidateResponse;
+import org.flotilladb.proto.WriteConflict;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ConcurrentRequests;
 import org.flotilladb.region.client.common.ProtoBytes;
@@ -101,7 +102,7 @@ final class ReadSetValidator {
             }
             ValidateResponse response = result.response().getValidate();
             if (response.hasConflict()) {
-                return CompletableFuture.failedFuture(readSetChanged());
+                return CompletableFuture.failedFuture(readSetChanged(response.getConflict()));
             }
             if (response.hasLocked()) {
                 return resolver.resolveForRead(response.getLocked(), commitTs, bypass, deadlineNs, backoff)
@@ -114,11 +115,13 @@ final class ReadSetValidator {
         });
     }
 
-    static ClientException readSetChanged() {
-        return new ClientException(
+    static ClientException readSetChanged(WriteConflict conflict) {
+        return ClientException.contended(
                 ClientException.Kind.CONFLICT,
                 "The transaction was not committed, run it again: another transaction has changed rows"
-                        + " that this one has read (SERIALIZABLE).");
+                        + " that this one has read (SERIALIZABLE).",
+                conflict.getKey(),
+                conflict.getConflictCommitTs());
     }
 
     private static List<ReadRange> rest(List<ReadRange> ranges, ValidateResponse response) {

@@ -14,6 +14,7 @@ import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.RollbackRequest;
+import org.flotilladb.proto.WriteConflict;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.lock.DeferredCommit;
@@ -64,6 +65,7 @@ public final class TransactionCommitter {
     private boolean mayHaveLocks;
     private final RetryBackoff pushBackoff;
     private int validations;
+    private volatile long committedTs;
 
     /** @param lockWaitMs how long to wait for rows that other transactions have locked but not written */
     public TransactionCommitter(
@@ -90,6 +92,16 @@ public final class TransactionCommitter {
 
     private List<ReadRange> readsToValidate() {
         return client.environment().failPoints().hit("validation-skipped") ? List.of() : transaction.reads();
+    }
+
+    /** 0 unless the transaction is known to be committed. */
+    public long committedTs() {
+        return committedTs;
+    }
+
+    private void committedAsync(long commitTs) {
+        committedTs = commitTs;
+        counters.countAsync();
     }
 
     public CompletableFuture<Void> run() {
@@ -120,7 +132,7 @@ public final class TransactionCommitter {
             return twoPhases();
         }
         if (AsyncCommit.isPossible(client, transaction, whole)) {
-            return new AsyncCommit(client, resolver, counters, batcher, prewriter).run();
+            return new AsyncCommit(client, resolver, this::committedAsync, batcher, prewriter).run();
         }
         return isBulk && validator.isEmpty() ? bulk(groups) : twoPhases();
     }
@@ -152,6 +164,7 @@ public final class TransactionCommitter {
                 if (mayHaveLocks) {
                     return finished(response.getOnePhaseCommitTs());
                 }
+                committedTs = response.getOnePhaseCommitTs();
                 counters.countOnePhase();
                 return CompletableFuture.completedFuture(null);
             }
@@ -283,7 +296,7 @@ public final class TransactionCommitter {
         // Two transactions may validate across the locks of each other and raise each other's commit timestamp.
         return validations < MAX_VALIDATIONS
                 ? client.later(pushBackoff.nextNs(), this::commitPrimary)
-                : fail(ReadSetValidator.readSetChanged());
+                : fail(ReadSetValidator.readSetChanged(WriteConflict.getDefaultInstance()));
     }
 
     /** Sends a request to the current Region of the primary, and notes whether an attempt may have been executed. */
@@ -304,6 +317,7 @@ public final class TransactionCommitter {
 
     private CompletableFuture<Void> finished(long commitTs) {
         heartbeats.stop();
+        committedTs = commitTs;
         counters.countTwoPhase();
         commitSecondaries(commitTs);
         if (whole != null) {
@@ -388,6 +402,7 @@ public final class TransactionCommitter {
                                 CommitErrors.unknownOutcome(ClientException.of(failure)));
                     }
                     if (response.getCommittedTs() > 0) {
+                        committedTs = response.getCommittedTs();
                         counters.countTwoPhase();
                         commitSecondaries(response.getCommittedTs());
                         return CompletableFuture.<Void>completedFuture(null);

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.common;
 
+import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.region.runtime.ReadObstacle;
 
@@ -37,7 +38,17 @@ public final class ClientException extends RuntimeException {
         INTERNAL
     }
 
+    /**
+     * What a transaction has contended for.
+     *
+     * @param key null if it is unknown
+     * @param otherTs the start or commit timestamp of the other transaction; 0 if it is unknown
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Contention(byte[] key, long otherTs) {}
+
     private final Kind kind;
+    private transient Contention contention;
     private final ReadObstacle obstacle;
 
     public ClientException(Kind kind, String message) {
@@ -64,6 +75,18 @@ public final class ClientException extends RuntimeException {
         return cause instanceof ClientException known
                 ? known
                 : new ClientException(Kind.INTERNAL, String.valueOf(cause));
+    }
+
+    /** @param key empty if it is unknown */
+    public static ClientException contended(Kind kind, String message, ByteString key, long otherTs) {
+        ClientException failure = new ClientException(kind, message);
+        failure.contention = new Contention(key.isEmpty() ? null : key.toByteArray(), otherTs);
+        return failure;
+    }
+
+    /** Null unless another transaction is the cause. */
+    public Contention contention() {
+        return contention;
     }
 
     public Kind kind() {

@@ -1,5 +1,8 @@
 package org.flotilladb.region.client.lock;
 
+import com.google.protobuf.ByteString;
+import java.util.Collections;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.flotilladb.proto.Deadlock;
 import org.flotilladb.proto.LockInfo;
@@ -10,25 +13,32 @@ public final class LockErrors {
     private LockErrors() {}
 
     public static ClientException timeout(LockInfo holder) {
-        return new ClientException(
+        return ClientException.contended(
                 ClientException.Kind.LOCK_TIMEOUT,
-                "A row is locked by another transaction (start " + holder.getStartTs()
-                        + "): try again, or raise LOCK_TIMEOUT.");
+                "A row is locked by another transaction: try again, or raise LOCK_TIMEOUT.",
+                holder.getKey(),
+                holder.getStartTs());
     }
 
     public static ClientException deadlock(Deadlock deadlock) {
-        String members = deadlock.getStartTsList().stream().map(String::valueOf).collect(Collectors.joining(", "));
-        return new ClientException(
+        List<Long> starts = deadlock.getStartTsList();
+        String members = starts.stream().map(String::valueOf).collect(Collectors.joining(", "));
+        return ClientException.contended(
                 ClientException.Kind.CONFLICT,
                 "Deadlock: the transactions with the starts " + members
                         + " wait for one another. This one is"
-                        + " the youngest and was rolled back, so that the others can continue: run it again.");
+                        + " the youngest and was rolled back, so that the others can continue: run it again.",
+                deadlock.getKey(),
+                starts.isEmpty() ? 0 : starts.get((starts.indexOf(Collections.max(starts)) + 1) % starts.size()));
     }
 
-    public static ClientException changed() {
-        return new ClientException(
+    /** @param keys of which at least one has changed */
+    public static ClientException changed(List<byte[]> keys, long commitTs) {
+        return ClientException.contended(
                 ClientException.Kind.CONFLICT,
-                "Another transaction changed a row and committed after this transaction had started: run it again.");
+                "Another transaction changed a row and committed after this transaction had started: run it again.",
+                keys.size() == 1 ? ByteString.copyFrom(keys.get(0)) : ByteString.EMPTY,
+                commitTs);
     }
 
     public static ClientException noResponse() {

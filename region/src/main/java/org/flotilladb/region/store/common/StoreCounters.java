@@ -33,6 +33,27 @@ public final class StoreCounters {
         waiting = transactions;
     }
 
+    private final AtomicLong lockWaits = new AtomicLong();
+    private volatile long lagEntries;
+
+    public void lockWaitBegun() {
+        lockWaits.incrementAndGet();
+    }
+
+    /** Requests that have waited on this Store for the lock of another transaction. */
+    public long lockWaits() {
+        return lockWaits.get();
+    }
+
+    public void lag(long entries) {
+        lagEntries = entries;
+    }
+
+    /** The most log entries that a replica lacks, of the active Regions led by this Store. */
+    public long lagEntries() {
+        return lagEntries;
+    }
+
     public void deadlock() {
         deadlocks.incrementAndGet();
     }

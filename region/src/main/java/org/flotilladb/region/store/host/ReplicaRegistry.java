@@ -138,6 +138,10 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         watcher = of;
     }
 
+    public WaitForGraph lockWaits() {
+        return shared.lockWaits();
+    }
+
     public MergeCoordinator merges() {
         return merges;
     }
@@ -491,6 +495,12 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         active.tick(nowNs, this::touch);
         // The ticks of the peers have renewed the waits for locks that have changed hands.
         shared.lockWaits().tick();
+        resources
+                .counters()
+                .lag(active().stream()
+                        .mapToLong(peer -> peer.group().lagEntries())
+                        .max()
+                        .orElse(0));
         StoreSettings settings = resources.settings();
         hibernation.tick(nowNs, peer -> peer.compact(settings.logs().keepAtRest(), settings.members()));
     }

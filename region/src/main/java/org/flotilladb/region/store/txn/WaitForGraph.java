@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,6 +8,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.flotilladb.proto.Deadlock;
 import org.flotilladb.proto.KeyError;
+import org.flotilladb.proto.KeyWait;
+import org.flotilladb.proto.ListWaitsResponse;
 import org.flotilladb.proto.LockKeysResponse;
 import org.flotilladb.proto.LockWait;
 import org.flotilladb.proto.LockWaitsRequest;
@@ -88,6 +91,9 @@ public final class WaitForGraph {
         Wait before = command.wait;
         boolean continues = before != null && before.holder == holderStartTs;
         long id = continues ? before.id : ++lastId;
+        if (before == null) {
+            counters.lockWaitBegun();
+        }
         Wait wait = new Wait(id, waiterStartTs, holderStartTs, queue, command);
         command.wait = wait;
         active.put(wait.id, wait);
@@ -101,6 +107,21 @@ public final class WaitForGraph {
             List<Long> starts = cycle.stream().map(each -> each.waiter).toList();
             reportDeadlock(youngest, Deadlock.newBuilder().addAllStartTs(starts).build());
         }
+    }
+
+    /** The oldest waits for keys with these prefixes. */
+    public ListWaitsResponse list(List<ByteString> prefixes) {
+        return ListWaitsResponse.newBuilder()
+                .addAllWaits(active.values().stream()
+                        .map(wait -> KeyWait.newBuilder()
+                                .setKey(ByteString.copyFrom(wait.command.waitKey))
+                                .setWaiterStartTs(wait.waiter)
+                                .setHolderStartTs(wait.presentHolder())
+                                .build())
+                        .filter(wait -> prefixes.stream().anyMatch(wait.getKey()::startsWith))
+                        .limit(MAX_REPORTED)
+                        .toList())
+                .build();
     }
 
     boolean isWaiting(long startTs) {
@@ -153,7 +174,9 @@ public final class WaitForGraph {
             return;
         }
         counters.deadlock();
-        KeyError error = KeyError.newBuilder().setDeadlock(deadlock).build();
+        KeyError error = KeyError.newBuilder()
+                .setDeadlock(deadlock.toBuilder().setKey(ByteString.copyFrom(wait.command.waitKey)))
+                .build();
         wait.command.answer.accept(
                 wait.command.request.hasPrewrite()
                         ? RegionResponse.newBuilder()
