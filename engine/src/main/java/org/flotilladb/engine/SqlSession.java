@@ -91,6 +91,12 @@ public interface SqlSession extends AutoCloseable {
     /** Inserts the rows of jobs through this session. */
     JobInserts jobInserts();
 
+    /** Called within the work, after a statement of H2 has run. Its rows count in the statistics. */
+    default void noteResult(Statement h2) throws SQLException {}
+
+    /** Lets {@code FLOTILLA_CANCEL} and {@code FLOTILLA_TERMINATE} reach this session. */
+    default void supervise(SessionControl control) {}
+
     /** Cancels the running statement. Any thread. */
     void cancel();
 

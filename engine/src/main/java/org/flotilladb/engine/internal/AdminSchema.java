@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.admin.ClusterTables;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.admin.JobFunctions;
 import org.flotilladb.engine.internal.admin.RebuildFunction;
+import org.flotilladb.engine.internal.admin.SessionFunctions;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.backup.SessionBackups;
@@ -49,6 +50,8 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_SET_STALENESS", StalenessFunction.class, "set"),
             new Function("FLOTILLA_CHECK", CheckFunctions.class, "check"),
             new Function("FLOTILLA_REBUILD_INDEXES", RebuildFunction.class, "rebuild"),
+            new Function("FLOTILLA_CANCEL", SessionFunctions.class, "cancel"),
+            new Function("FLOTILLA_TERMINATE", SessionFunctions.class, "terminate"),
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
             new Function("FLOTILLA_SCHEDULE_BACKUP", ScheduleFunctions.class, "schedule"),

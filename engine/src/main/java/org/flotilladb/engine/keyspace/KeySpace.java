@@ -112,6 +112,10 @@ public interface KeySpace extends AutoCloseable {
         return null;
     }
 
+    default InstanceChannel instances() {
+        return InstanceChannel.NONE;
+    }
+
     /** The administration of the cluster that stores this key space. */
     ClusterAdmin clusterAdmin();
 

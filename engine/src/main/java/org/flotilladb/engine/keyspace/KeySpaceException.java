@@ -10,6 +10,8 @@ public final class KeySpaceException extends RuntimeException {
 
     private final Kind kind;
     private final RemoteReadReason reason;
+    private transient byte[] key;
+    private long otherTs;
 
     public KeySpaceException(Kind kind, String message) {
         super(message);
@@ -28,6 +30,23 @@ public final class KeySpaceException extends RuntimeException {
         super(message, cause);
         this.kind = kind;
         this.reason = null;
+    }
+
+    /** Adds what the transaction has contended for, see {@link #key} and {@link #otherTs}. */
+    public KeySpaceException contendedFor(byte[] contendedKey, long ofOther) {
+        key = contendedKey;
+        otherTs = ofOther;
+        return this;
+    }
+
+    /** The key that another transaction has locked or changed, or null. */
+    public byte[] key() {
+        return key;
+    }
+
+    /** The start or commit timestamp of that transaction, or 0. */
+    public long otherTs() {
+        return otherTs;
     }
 
     public Kind kind() {

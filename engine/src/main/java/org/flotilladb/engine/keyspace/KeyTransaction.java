@@ -265,6 +265,24 @@ public interface KeyTransaction {
         return false;
     }
 
+    /** From now on the requests of the transaction count there. */
+    default void measureWith(StatementWaits waits) {}
+
+    /** Identifies the transaction to others; 0 until it needs a timestamp. Any thread. */
+    default long startTs() {
+        return 0;
+    }
+
+    /** 0 unless writes were committed. */
+    default long commitTs() {
+        return 0;
+    }
+
+    /** The keys that the open transaction has locked. Any thread. */
+    default List<byte[]> lockedKeys() {
+        return List.of();
+    }
+
     /** The present length of the undo list. */
     long mark();
 

@@ -62,6 +62,20 @@ public final class ReadinessCheck {
         return missing != null ? missing : check.missingReplicas(regions, asked);
     }
 
+    /** The number of Regions whose voters are not all present and caught up. */
+    public static long incompleteRegions(ClusterAdmin cluster) {
+        ReadinessCheck check = new ReadinessCheck(cluster.stores(), cluster.settings());
+        long count = 0;
+        for (byte[] next = {}; next != null; ) {
+            RegionPage page = cluster.regions(next);
+            count += page.regions().stream()
+                    .filter(region -> !check.isComplete(region))
+                    .count();
+            next = page.next();
+        }
+        return count;
+    }
+
     private String missingStore(Set<Long> asked) {
         for (long id : asked) {
             StoreLine store = stores.get(id);

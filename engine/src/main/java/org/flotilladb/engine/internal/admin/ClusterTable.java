@@ -31,7 +31,7 @@ import org.h2.value.Value;
 import org.h2.value.ValueTimestampTimeZone;
 
 /**
- * A system table for administrators whose rows are requested from the cluster, page by page, when a statement reads
+ * A system table whose rows are requested from the cluster, page by page, when a statement reads
  * them. It is not part of any transaction. If a statement reads a short table repeatedly, as joins do, the rows are
  * requested once.
  */
@@ -42,6 +42,7 @@ final class ClusterTable extends VirtualTable {
     private final Function<SessionLocal, Iterator<Value[]>> source;
     private final long assumedRows;
     private final Index scan;
+    private boolean needsAdmin = true;
     private final Map<SessionLocal, Kept> kept = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The rows that a statement has read. The start time identifies the statement. */
@@ -66,13 +67,20 @@ final class ClusterTable extends VirtualTable {
         scan = new Scan(IndexColumn.wrap(columns));
     }
 
+    /** Declares that the source omits what the user must not see. Called before the first use. */
+    void showsOwnRowsToUsers() {
+        needsAdmin = false;
+    }
+
     /** Creates a nullable column. */
     static Column column(String name, TypeInfo type) {
         return new Column(name, type);
     }
 
     private Iterator<Value[]> rows(SessionLocal session) {
-        session.getUser().checkAdmin();
+        if (needsAdmin) {
+            session.getUser().checkAdmin();
+        }
         ValueTimestampTimeZone began = session.getCommandStartOrEnd();
         Kept known = kept.get(session);
         if (known != null && known.began.equals(began)) {

@@ -21,6 +21,8 @@ import org.flotilladb.engine.keyspace.ClusterAdmin.RegionLine;
 import org.flotilladb.engine.keyspace.ClusterAdmin.RegionPage;
 import org.flotilladb.engine.keyspace.ClusterAdmin.StoreLine;
 import org.h2.engine.Database;
+import org.h2.engine.Right;
+import org.h2.engine.Role;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Schema;
 import org.h2.table.Column;
@@ -33,10 +35,7 @@ import org.h2.value.ValueInteger;
 import org.h2.value.ValueNull;
 import org.h2.value.ValueVarchar;
 
-/**
- * The tables {@code STORES}, {@code REGIONS}, {@code OPERATORS}, {@code PLACEMENT}, {@code DATABASES} and {@code JOBS}, which show the
- * cluster to administrators. Safe for many threads.
- */
+/** The tables of the schema FLOTILLA, which show the cluster and the activity of a database. Safe for many threads. */
 public final class ClusterTables {
     private static final TypeInfo TEXT = TypeInfo.TYPE_VARCHAR;
     private static final TypeInfo NUMBER = TypeInfo.TYPE_BIGINT;
@@ -122,9 +121,21 @@ public final class ClusterTables {
                         .names().stream().map(name -> new Value[] {text(name)}).iterator(),
                 column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
+        openToAll(add("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns()));
+        openToAll(add("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns()));
+        openToAll(add("LOCKS", MANY, ActivityRows::locks, ActivityRows.lockColumns()));
+        openToAll(add("STATEMENTS", MANY, ActivityRows::statements, ActivityRows.statementColumns()));
+        openToAll(add("TABLES", MANY, TableSizeRows::of, TableSizeRows.columns()));
     }
 
-    private void add(
+    /** The right exists only in this mirror, like the table. */
+    private void openToAll(ClusterTable table) {
+        Role all = schema.getDatabase().getPublicRole();
+        all.grantRight(table, new Right(schema.getDatabase(), objectId, all, Right.SELECT, table));
+        table.showsOwnRowsToUsers();
+    }
+
+    private ClusterTable add(
             String name, long assumedRows, Function<SessionLocal, Iterator<Value[]>> source, Column... columns) {
         Database database = schema.getDatabase();
         Column[] named = new Column[columns.length];
@@ -132,7 +143,9 @@ public final class ClusterTables {
             named[i] = column(database.sysIdentifier(columns[i].getName()), columns[i].getType());
         }
         String own = database.sysIdentifier(name);
-        tables.put(own, new ClusterTable(schema, objectId, own, named, assumedRows, source));
+        ClusterTable table = new ClusterTable(schema, objectId, own, named, assumedRows, source);
+        tables.put(own, table);
+        return table;
     }
 
     /** Returns the tables by their names. */

@@ -60,6 +60,15 @@ public final class KeyFormatter {
         return table == null ? null : table.qualifiedName();
     }
 
+    KeySpaceTable tableOf(byte[] key) {
+        return place(key).table;
+    }
+
+    /** Describes the place of a key in its table. */
+    String within(byte[] key) {
+        return place(key).within;
+    }
+
     /** Returns the prefix of a key that identifies its table. If the table is known, also its index. */
     public byte[] owner(byte[] key) {
         Reader reader = new Reader(key);

@@ -7,6 +7,7 @@ import java.sql.Types;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.admin.AdminNames;
@@ -117,6 +118,19 @@ public final class ScheduleFunctions {
                 return result;
             });
         });
+    }
+
+    /** @param ageMs since the last backup, or since the start of a schedule without one */
+    public record ScheduleAge(long ageMs, boolean hasFailed) {}
+
+    /** Empty without a schedule. */
+    public static Optional<ScheduleAge> age(KeyTransaction reader, long database) {
+        return Optional.ofNullable(BackupSchedule.of(reader.get(CatalogKeys.backupSchedule(database))))
+                .map(schedule -> {
+                    ScheduleState state = ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
+                    long sinceMs = state.backupMs() != 0 ? state.backupMs() : schedule.sinceMs();
+                    return new ScheduleAge(Math.max(0, System.currentTimeMillis() - sinceMs), state.failedMs() != 0);
+                });
     }
 
     private static void addRow(SimpleResultSet result, KeyTransaction reader, long database, String name) {

@@ -13,6 +13,8 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Command;
 import org.h2.command.Prepared;
+import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.mvstore.db.MVTable;
@@ -64,6 +66,9 @@ public final class RunningCommand {
     private long maxRows = Long.MAX_VALUE;
 
     private boolean exceedsRows;
+
+    /** For the bottom: the last query or change of rows that the call has run itself, or null. */
+    private Prepared executed;
     /** For the bottom: the last refusal of a read, which a function may have caught. */
     private KeySpaceException refusal;
 
@@ -97,6 +102,11 @@ public final class RunningCommand {
     static RunningCommand begin(SessionLocal session, Prepared statement, Command command, String sql) {
         RunningCommand running =
                 new RunningCommand(INNERMOST.get(), session, CommandTree.executed(statement), command, sql);
+        if (running.outer != null
+                && running.outer.session == null
+                && (running.statement instanceof Query || running.statement instanceof DataChangeStatement)) {
+            running.outer.executed = running.statement;
+        }
         running.dataId = session.getDatabase().getNextModificationDataId();
         STATEMENT_DATA_ID.set(session, running.dataId);
         INNERMOST.set(running);
@@ -130,6 +140,9 @@ public final class RunningCommand {
             if (each.onEnd != null) {
                 each.onEnd.run();
             }
+        }
+        if (executed != null && outer != null && outer.session == null) {
+            outer.executed = executed;
         }
         INNERMOST.set(outer);
     }
@@ -300,6 +313,10 @@ public final class RunningCommand {
     /** Cancels the queries of this call that produce more rows. */
     public void limitRows(long rows) {
         maxRows = rows;
+    }
+
+    public Prepared executed() {
+        return executed;
     }
 
     public boolean exceedsRows() {

@@ -22,6 +22,7 @@ import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.job.JobRecord.State;
+import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
@@ -238,6 +239,12 @@ public final class JobRegistry {
         return store.all(reader).stream()
                 .filter(record -> record.is(kind) && !record.hasEnded())
                 .toList();
+    }
+
+    /** For a database that need not be open. */
+    public static long unfinishedCount(KeySpace keySpace, KeyTransaction reader, long databaseId) {
+        return new JobStore(new AutonomousTransactions(keySpace), databaseId)
+                .all(reader).stream().filter(record -> !record.hasEnded()).count();
     }
 
     /** Returns null if the job does not exist. */

@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.activity.DatabaseActivity;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
@@ -61,6 +62,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     private final FeatureGuard guard;
     private final LobStorage lobs;
     private final JobRegistry jobs;
+    private final DatabaseActivity activity;
     private final OrderedValues orderedValues;
     /** The sequence values that retired mirrors have not used. The next mirror continues with them. */
     private final Map<Integer, SequenceBlock> unusedValues = new TreeMap<>();
@@ -105,6 +107,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         this.tableResources = new TableResources(transactions, id, statistics.tables());
         this.orderedValues = new OrderedValues(transactions, id);
         this.jobs = new JobRegistry(transactions, id, System::nanoTime);
+        this.activity = new DatabaseActivity(keySpace.instances(), id);
         RowNumbers lobIds = new RowNumbers(transactions, LobStorage.idKey(id));
         this.lobs = new LobStorage(
                 id,
@@ -174,6 +177,10 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** Opens this database on another key space. The result shares nothing with this object. */
     public FlotillaDatabase openOn(KeySpace other, Map<String, String> otherSettings) throws SQLException {
         return new FlotillaDatabase(other, name, otherSettings, true, sessionFactory);
+    }
+
+    public DatabaseActivity activity() {
+        return activity;
     }
 
     public JobRegistry jobs() {
@@ -482,6 +489,7 @@ public final class FlotillaDatabase implements SqlDatabase {
             last = mirror;
             mirror = null;
         }
+        activity.close();
         lobs.cleaner().close();
         statistics.close();
         jobs.close();

@@ -10,8 +10,13 @@ import java.util.TreeMap;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.MovableSession;
+import org.flotilladb.engine.MovableSession.KeptState;
+import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.activity.SlowStatementLog;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -51,6 +56,7 @@ public final class FlotillaSession implements MovableSession {
     private final Staleness staleness = new Staleness();
     private final MirrorConnection connection;
     private final StatementRunner runner;
+    private final SessionActivity activity;
     /** Null after a statement that may have changed it. */
     private KeptState kept;
 
@@ -67,7 +73,13 @@ public final class FlotillaSession implements MovableSession {
             staleness.allow(StalenessFunction.parseNs(age), System.nanoTime());
         }
         boolean pushesDown = Utils.parseBoolean(h2Settings.remove(PUSHDOWN_SETTING), true, false);
-        this.connection = new MirrorConnection(database, user, h2Settings, staleness, pushesDown);
+        this.activity = database.activity().open(user.name(), SlowStatementLog.take(h2Settings), this::cancel);
+        try {
+            this.connection = new MirrorConnection(database, user, h2Settings, staleness, pushesDown, activity);
+        } catch (SQLException | RuntimeException e) {
+            activity.close();
+            throw e;
+        }
         this.runner = new StatementRunner(connection);
     }
 
@@ -120,13 +132,21 @@ public final class FlotillaSession implements MovableSession {
     private <T> T run(String sql, SqlWork<T> work, boolean onlyPrepares) throws SQLException {
         StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, work, onlyPrepares);
         RunningCommand call = RunningCommand.beginCall();
+        long beganNs = System.nanoTime();
         boolean isScript = false;
+        boolean isMeasured = false;
+        SQLException failure = null;
         try {
             StatementDescription statement = describe(sql, loop);
             if (!onlyPrepares && connection.gate() != null && statement.mayHaveOtherEffects()) {
                 connection.gate().beforeOtherEffects();
             }
             isScript = !onlyPrepares && (statement.kind() == Kind.PARTS || statement.kind() == Kind.SCRIPT_FILE);
+            // The statements of a script pass here one by one.
+            isMeasured = !onlyPrepares && !isScript && loop.usage() != null;
+            if (isMeasured) {
+                activity.statementBegins(loop.usage(), beganNs);
+            }
             T result = isScript ? runScript(sql, statement, work) : loop.run();
             if (!onlyPrepares) {
                 audit(sql, loop.description(), "");
@@ -139,16 +159,21 @@ public final class FlotillaSession implements MovableSession {
                 // The statement that has failed has added its advice.
                 throw e;
             }
+            failure = e;
             awaitJobAfter(e);
-            throw ErrorAdvice.with(SizeAdvice.with(e, statement), h2Session());
+            throw ContentionAdvice.with(ErrorAdvice.with(SizeAdvice.with(e, statement), h2Session()), h2Session());
         } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
+            failure = SqlErrorConverter.convert(e).getSQLException();
+            throw failure;
         } finally {
             kept = loop.description() != null && loop.description().onlyReads() ? kept : null;
             call.end();
             connection.statements().statementEnds();
             if (loop.description() != null && loop.description().has(Trait.EXPLAINS_EXECUTION)) {
                 ReadExplanations.end();
+            }
+            if (isMeasured) {
+                activity.statementEnded(sql, call.executed(), failure);
             }
         }
     }
@@ -230,6 +255,16 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public JobInserts jobInserts() {
         return new JobInsertExecutor(this);
+    }
+
+    @Override
+    public void noteResult(Statement h2) throws SQLException {
+        activity.noteResult(h2);
+    }
+
+    @Override
+    public void supervise(SessionControl control) {
+        activity.supervise(control);
     }
 
     @Override
@@ -335,11 +370,21 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public void commit() throws SQLException {
         checkOpen();
+        boolean isMeasured = state().hasWrites();
+        SQLException failure = null;
+        if (isMeasured) {
+            activity.commitBegins();
+        }
         try {
             connection.commit();
         } catch (SQLException e) {
+            failure = e;
             awaitJobAfter(e);
-            throw e;
+            throw ContentionAdvice.with(e, h2Session());
+        } finally {
+            if (isMeasured) {
+                activity.statementEnded(null, null, failure);
+            }
         }
     }
 
@@ -381,7 +426,11 @@ public final class FlotillaSession implements MovableSession {
     public void close() {
         if (!closed) {
             closed = true;
-            connection.close();
+            try {
+                connection.close();
+            } finally {
+                activity.close();
+            }
         }
     }
 }

@@ -3,11 +3,16 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.flotilladb.engine.SqlCounters.StatementKind;
+import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.activity.StatementShapes;
+import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 
@@ -17,7 +22,7 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, false, null, null, null, null);
+    private static final Known NO_TEXT = new Known(StatementDescription.NONE, false, null, null, null, null, null);
 
     /**
      * @param isRestricted whether the text uses a feature that the cluster allows now, but may forbid later
@@ -25,6 +30,7 @@ final class KnownStatements {
      * @param results null unless the statement only reads
      * @param values null for an operation without a text
      * @param shortcuts null if the statement has none
+     * @param usage null for an operation without a text
      */
     record Known(
             StatementDescription description,
@@ -32,10 +38,12 @@ final class KnownStatements {
             NewestReadExecutor.ReadHistory reads,
             LargeResults results,
             EarlyValues values,
-            WriteShortcuts shortcuts) {}
+            WriteShortcuts shortcuts,
+            StatementUsage usage) {}
 
     private final JdbcConnection h2;
     private final FeatureGuard guard;
+    private final SessionActivity activity;
     private final SessionLocal session;
     private final Map<String, Known> recent = new LinkedHashMap<>(16, 0.75f, true);
     private String lastSql;
@@ -45,7 +53,8 @@ final class KnownStatements {
 
     private int sessionId;
 
-    KnownStatements(JdbcConnection h2, FeatureGuard guard) {
+    KnownStatements(JdbcConnection h2, FeatureGuard guard, SessionActivity activity) {
+        this.activity = activity;
         this.guard = guard;
         this.h2 = h2;
         this.session = (SessionLocal) h2.getSession();
@@ -86,7 +95,8 @@ final class KnownStatements {
                 isQuery ? new NewestReadExecutor.ReadHistory() : null,
                 description.onlyReads() ? new LargeResults() : null,
                 new EarlyValues(),
-                WriteShortcuts.of(description));
+                WriteShortcuts.of(description),
+                usage(sql, description));
         // The analyzer may have extended the search path and restored it.
         sessionId = session.getModificationId();
         lastSql = sql;
@@ -98,6 +108,20 @@ final class KnownStatements {
             }
         }
         return known;
+    }
+
+    private StatementUsage usage(String sql, StatementDescription description) {
+        StatementKind kind = switch (description.kind()) {
+            case QUERY -> StatementKind.QUERY;
+            case INSERT -> StatementKind.INSERT;
+            case UPDATE -> StatementKind.UPDATE;
+            case DELETE -> StatementKind.DELETE;
+            default -> StatementKind.OTHER;
+        };
+        // A console asks every second, and would fill the statistics that it shows.
+        boolean onlyLooks = description.tables().isEmpty()
+                && (description.has(Trait.CALLS_ADMIN_FUNCTION) || description.has(Trait.READS_ADMIN_TABLE));
+        return activity.usage(kind, StatementShapes.of(sql, kind == StatementKind.OTHER), !onlyLooks);
     }
 
     /** An error may have a passing cause, and the user's rights for DDL are checked by the parser each time. */

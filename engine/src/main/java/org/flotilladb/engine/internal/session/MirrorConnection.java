@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -36,6 +37,7 @@ final class MirrorConnection {
     private final NamedStatements namedStatements = new NamedStatements();
     private final Staleness staleness;
     private final boolean pushesDown;
+    private final SessionActivity activity;
     /** Null unless a node runs the session for a client. */
     private CommitGate gate;
 
@@ -56,13 +58,15 @@ final class MirrorConnection {
             SessionUser user,
             Map<String, String> settings,
             Staleness staleness,
-            boolean pushesDown)
+            boolean pushesDown,
+            SessionActivity activity)
             throws SQLException {
         this.database = database;
         this.user = user;
         this.settings = settings;
         this.staleness = staleness;
         this.pushesDown = pushesDown;
+        this.activity = activity;
         CatalogMirror newest = database.mirror(user, null);
         try {
             enter(newest, newest.connect(user, settings));
@@ -76,7 +80,8 @@ final class MirrorConnection {
         mirror.entered();
         h2 = connection;
         session = (SessionLocal) connection.getSession();
-        statements = new KnownStatements(connection, database.guard());
+        statements = new KnownStatements(connection, database.guard(), activity);
+        mirror.state(session).observeWith(activity);
         mirror.state(session).takeStaleness(staleness);
         mirror.state(session).useGate(gate);
         if (!pushesDown) {
@@ -87,6 +92,10 @@ final class MirrorConnection {
     void useGate(CommitGate next) {
         gate = next;
         state().useGate(next);
+    }
+
+    SessionActivity activity() {
+        return activity;
     }
 
     CommitGate gate() {
@@ -162,11 +171,13 @@ final class MirrorConnection {
 
     void statementEnded() {
         inTransaction = mirror.closedByH2() ? inTransaction : isTransactionOpen();
+        activity.setInTransaction(inTransaction);
     }
 
     void transactionEnded() {
         inTransaction = false;
         usesTemporaries = false;
+        activity.setInTransaction(false);
     }
 
     /** Commits the transaction of the user. */

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
+import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -39,6 +40,7 @@ final class StatementLoop<T> {
     private final boolean onlyPrepares;
 
     private StatementDescription description;
+    private StatementUsage usage;
     /** Null unless the statement may change the catalog. */
     private DdlRoute route;
 
@@ -62,11 +64,17 @@ final class StatementLoop<T> {
         return description;
     }
 
+    /** Null for an operation without a text. Valid after {@link #describe}. */
+    StatementUsage usage() {
+        return usage;
+    }
+
     /** Describes the statement on the present mirror, which may be outdated. */
     StatementDescription describe() throws SQLException {
         Known known = connection.statements().find(sql);
         if (known != null && !known.isRestricted()) {
             description = known.description();
+            usage = known.usage();
             return description;
         }
         DdlGate.Pass pass = enterGate();
@@ -83,6 +91,7 @@ final class StatementLoop<T> {
     private Known described() throws SQLException {
         Known known = connection.statements().get(sql);
         description = known.description();
+        usage = known.usage();
         return known;
     }
 
@@ -146,6 +155,7 @@ final class StatementLoop<T> {
                 if (!onlyPrepares && known.reads() != null && failures == 0 && route == null) {
                     NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, work);
                     refusal = local.refusal();
+                    connection.activity().queried(refusal);
                     if (refusal == null) {
                         return local.result();
                     }
@@ -261,6 +271,7 @@ final class StatementLoop<T> {
             return false;
         }
         isUnconfirmed = true;
+        connection.activity().runsAgain(false);
         attempt.shortcuts.failed();
         state.given().takeBack();
         state.locks().contended();
@@ -323,6 +334,7 @@ final class StatementLoop<T> {
             throw surfaced(e, attempt);
         }
         state.given().takeBack();
+        connection.activity().runsAgain(SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT);
         if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
             state.locks().contended();
         }

@@ -61,6 +61,8 @@ public record StatementDescription(
         PASSES_CONNECTION,
         /** It calls a function of the schema FLOTILLA. */
         CALLS_ADMIN_FUNCTION,
+        /** It reads a table of that schema. */
+        READS_ADMIN_TABLE,
         SHOWS_SEQUENCES,
         /** One INSERT that fails if a row exists. */
         ONLY_INSERTS,

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;
@@ -121,6 +122,9 @@ final class StatementParts {
     private void addTable(Table table) {
         if (table instanceof DataChangeDeltaTable) {
             traits.add(Trait.WRITES_IN_QUERY);
+        } else if (table instanceof VirtualTable
+                && table.getSchema().getName().equals(FunctionPath.schemaName(table.getDatabase()))) {
+            traits.add(Trait.READS_ADMIN_TABLE);
         } else if (table instanceof MetaTable && table.getName().equalsIgnoreCase("SEQUENCES")) {
             traits.add(Trait.SHOWS_SEQUENCES);
         }

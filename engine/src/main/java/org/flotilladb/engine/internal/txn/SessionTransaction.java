@@ -23,6 +23,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.command.Command;
 import org.h2.engine.SessionLocal;
 import org.h2.mvstore.tx.Transaction;
@@ -97,6 +98,10 @@ public abstract class SessionTransaction {
     private Staleness staleness = new Staleness();
 
     private @Nullable CommitGate gate;
+
+    /** Null for the sessions that H2 opens for itself. */
+    private @Nullable TransactionObserver observer;
+
     private Phase phase = Phase.NONE;
     /** Null in the phase NONE. */
     private @Nullable KeyTransaction keys;
@@ -208,6 +213,28 @@ public abstract class SessionTransaction {
         staleness = ofSession;
     }
 
+    public void observeWith(TransactionObserver ofSession) {
+        observer = ofSession;
+    }
+
+    /** The id in FLOTILLA.SESSIONS, or 0. */
+    public long sessionId() {
+        return observer == null ? 0 : observer.sessionId();
+    }
+
+    private void use(KeyTransaction begun) {
+        keys = begun;
+        if (observer != null) {
+            observer.begins(begun);
+        }
+    }
+
+    private void reportEnd(KeyTransaction ended) {
+        if (observer != null) {
+            observer.ended(ended);
+        }
+    }
+
     public void useGate(@Nullable CommitGate ofSession) {
         gate = ofSession;
     }
@@ -243,7 +270,7 @@ public abstract class SessionTransaction {
 
     private void beginKeys(SessionLocal session) {
         KeyTransaction begun = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
-        keys = begun;
+        use(begun);
         phase = Phase.PREPARED;
         if (gate != null) {
             gate.begins(begun);
@@ -301,7 +328,7 @@ public abstract class SessionTransaction {
             throw new IllegalStateException("a DDL statement begins within a transaction");
         }
         dropPrepared();
-        keys = locked;
+        use(locked);
         phase = Phase.PREPARED_FOR_DDL;
     }
 
@@ -471,6 +498,9 @@ public abstract class SessionTransaction {
      * @param changed how many rows were written
      */
     public void countRows(LiveStatistics table, long rows, long changed) {
+        if (observer != null) {
+            observer.wroteRows(changed);
+        }
         rowCounts.changed(table, rows, changed, inTransaction() ? keys().mark() : 0);
     }
 
@@ -510,7 +540,7 @@ public abstract class SessionTransaction {
             // A DDL statement reads the newest versions.
             tx.rollback();
             tx = catalogVersion.keySpace().begin(TransactionModes.ofDdl(session));
-            keys = tx;
+            use(tx);
             reads = Reads.EACH_STATEMENT;
         }
         long version = StoredNumber.of(tx.lock(CatalogKeys.catalogVersion(catalogVersion.databaseId())));
@@ -642,6 +672,7 @@ public abstract class SessionTransaction {
             session.rollback();
             throw SqlErrorConverter.convert(e);
         } finally {
+            reportEnd(ending);
             rowCounts.end(committed);
             if (write != null && !keepsMirror) {
                 // Transactions that are open on this mirror cannot leave it.
@@ -689,6 +720,7 @@ public abstract class SessionTransaction {
         keys = null;
         if (open != null) {
             open.rollback();
+            reportEnd(open);
         }
     }
 }

@@ -1,0 +1,39 @@
+package org.flotilladb.engine.factory;
+
+import java.util.List;
+import java.util.Set;
+import org.flotilladb.engine.internal.backup.ScheduleFunctions;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.keyspace.KeySpace;
+
+/**
+ * The jobs and scheduled backups of all databases in a key space.
+ *
+ * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
+ * @param failedSchedules the schedules whose last backup has failed
+ */
+public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedSchedules) {
+
+    /** Blocks, and throws the errors of the key space. */
+    public static BackgroundWork of(KeySpace keySpace) {
+        Set<Long> databases = new DatabaseDirectory(keySpace).namesByNumber().keySet();
+        return new AutonomousTransactions(keySpace).read(reader -> {
+            List<ScheduleFunctions.ScheduleAge> schedules = databases.stream()
+                    .flatMap(id -> ScheduleFunctions.age(reader, id).stream())
+                    .toList();
+            return new BackgroundWork(
+                    databases.stream()
+                            .mapToLong(id -> JobRegistry.unfinishedCount(keySpace, reader, id))
+                            .sum(),
+                    schedules.stream()
+                            .mapToLong(ScheduleFunctions.ScheduleAge::ageMs)
+                            .max()
+                            .orElse(-1),
+                    schedules.stream()
+                            .filter(ScheduleFunctions.ScheduleAge::hasFailed)
+                            .count());
+        });
+    }
+}

@@ -1,0 +1,44 @@
+package org.flotilladb.engine.keyspace;
+
+import java.util.Arrays;
+import java.util.function.Supplier;
+
+/** The requests of one statement and the time that it has waited for them. Used by the thread of its session. */
+public final class StatementWaits {
+    /** What a statement waits for. A single statement in autocommit mode waits for locks in its commit. */
+    public enum RequestKind {
+        /** Rows, or a timestamp. */
+        READ,
+        LOCK,
+        COMMIT
+    }
+
+    private final long[] waitedNs = new long[RequestKind.values().length];
+    private int requests;
+
+    /** Runs a call that waits for one round trip, or for a Store of this process. */
+    public <T> T measure(RequestKind kind, Supplier<T> call) {
+        long beganNs = System.nanoTime();
+        try {
+            return call.get();
+        } finally {
+            requests++;
+            waitedNs[kind.ordinal()] += System.nanoTime() - beganNs;
+        }
+    }
+
+    public int requests() {
+        return requests;
+    }
+
+    public long waitedNs(RequestKind kind) {
+        return waitedNs[kind.ordinal()];
+    }
+
+    public void clear() {
+        if (requests != 0) {
+            requests = 0;
+            Arrays.fill(waitedNs, 0);
+        }
+    }
+}

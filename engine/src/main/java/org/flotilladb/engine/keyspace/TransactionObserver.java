@@ -1,0 +1,13 @@
+package org.flotilladb.engine.keyspace;
+
+/** Follows the transactions of one session, on its thread. */
+public interface TransactionObserver {
+    long sessionId();
+
+    void begins(KeyTransaction transaction);
+
+    void wroteRows(long count);
+
+    /** Called after the commit or rollback. */
+    void ended(KeyTransaction transaction);
+}
