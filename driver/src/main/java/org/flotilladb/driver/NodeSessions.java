@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
+import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
 import org.flotilladb.driver.session.RemoteSqlSession;
 import org.flotilladb.driver.session.SessionCluster;
@@ -88,6 +89,7 @@ final class NodeSessions {
                 url.plain(),
                 warning.isEmpty() ? null : new SQLWarning(warning, "01000"),
                 () -> {},
+                shared.cluster::health,
                 () -> false,
                 onClose);
     }
@@ -97,6 +99,7 @@ final class NodeSessions {
         OpenSession.Builder login = OpenSession.newBuilder()
                 .setDatabase(url.name())
                 .setUser(user)
+                .setClient(ClusterKeySpaces.thisProcess())
                 .putSettings(
                         UrlSetting.TIME_ZONE.key(), DateTimeUtils.getTimeZone().getId())
                 .putAllSettings(UrlSettings.of(url.settings(), Scope.DATABASE))

@@ -19,6 +19,8 @@ import org.flotilladb.driver.jdbc.TimerThread;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.KeysRefusedException;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.driver.metrics.MetricSource;
+import org.flotilladb.driver.metrics.MetricSources;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupSchedules;
@@ -61,6 +63,7 @@ final class OpenDatabases {
         private KeySpace keySpace;
 
         private SqlDatabase database;
+        private Runnable hideMetrics = () -> {};
         /** Null unless the key space belongs to this database. A node follows the schedules itself. */
         private BackupSchedules backups;
 
@@ -196,6 +199,7 @@ final class OpenDatabases {
                     url.plain(),
                     warning.isEmpty() ? null : new SQLWarning(warning, "01000"),
                     () -> requestTimestamp(keySpace),
+                    keySpace instanceof RegionKeySpace regions ? regions::health : null,
                     () -> keySpace.isInMemory() && hasOneUser(open),
                     () -> {
                         released(open);
@@ -356,6 +360,7 @@ final class OpenDatabases {
         synchronized (OPEN) {
             open.keySpace = keySpace;
         }
+        open.hideMetrics = MetricSources.add(MetricSource.PROCESS);
         return openingWarning;
     }
 
@@ -485,6 +490,8 @@ final class OpenDatabases {
             open.keySpace = null;
         }
         open.database = null;
+        open.hideMetrics.run();
+        open.hideMetrics = () -> {};
         if (database != null) {
             try (BackupSchedules backups = open.backups) {
                 database.close();

@@ -104,7 +104,7 @@ enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
-    HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers the probes `/live` and `/ready`, host:port"),
+    HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers `/live`, `/ready` and `/metrics`, host:port"),
     REPLACE_LOST(
             Scope.NODE,
             Type.FLAG,
@@ -190,6 +190,13 @@ enum UrlSetting {
             "",
             "Largest age of rows that queries read from the local replica when it cannot prove that it has the"
                     + " newest ones, such as `5s` or `500ms`. Applies to queries under READ COMMITTED"),
+    SLOW_STATEMENT_MS(
+            Scope.SESSION,
+            Type.NUMBER,
+            "1000",
+            "Milliseconds from which a statement is [logged](monitoring.md#slow-statements); -1: never"),
+    SLOW_STATEMENT_VALUES(
+            Scope.SESSION, Type.FLAG, "FALSE", "The log of slow statements shows their literals and parameters"),
     VARIABLE_BINARY(Scope.SESSION, Type.FLAG, "FALSE", "BINARY means BINARY VARYING"),
     OLD_INFORMATION_SCHEMA(Scope.SESSION, Type.FLAG, "FALSE", "INFORMATION_SCHEMA as in H2 1.x");
 

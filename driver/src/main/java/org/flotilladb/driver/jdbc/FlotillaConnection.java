@@ -26,8 +26,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.driver.csv.CsvCalls;
+import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
+import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -44,11 +46,13 @@ public final class FlotillaConnection implements Connection {
     private final StatementExecutor statements;
     private final String url;
     private final Runnable validation;
+    private final HealthCheck health;
     private final BooleanSupplier aloneInMemory;
     private final Runnable onClose;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Properties clientInfo = new Properties();
     private volatile Connection lent = this;
+    private volatile String whyClosed = "The connection is closed.";
     private volatile SQLWarning warnings;
     private volatile int networkTimeoutMs;
     private volatile boolean readOnly;
@@ -57,6 +61,7 @@ public final class FlotillaConnection implements Connection {
     /**
      * @param warnings the initial warnings, or null
      * @param validation sends a request to the cluster and throws if there is no response
+     * @param health null if the connection has no user outside of Flotilla
      * @param aloneInMemory whether the database is in memory and has no other connection
      * @param onClose runs once when the connection is closed
      */
@@ -65,6 +70,7 @@ public final class FlotillaConnection implements Connection {
             String url,
             SQLWarning warnings,
             Runnable validation,
+            HealthCheck health,
             BooleanSupplier aloneInMemory,
             Runnable onClose) {
         this.aloneInMemory = aloneInMemory;
@@ -73,12 +79,14 @@ public final class FlotillaConnection implements Connection {
         this.url = url;
         this.warnings = warnings;
         this.validation = validation;
+        this.health = health;
         this.onClose = onClose;
+        session.supervise(new SessionControl("", statements::cancelStatement, this::breakOff));
     }
 
     SqlSession session() throws SQLException {
         if (closed.get()) {
-            throw new SQLNonTransientConnectionException("The connection is closed.", "08003", 90007);
+            throw new SQLNonTransientConnectionException(whyClosed, "08003", 90007);
         }
         return session;
     }
@@ -146,6 +154,10 @@ public final class FlotillaConnection implements Connection {
         statements.cancel(by);
     }
 
+    void noteResult(Statement h2) throws SQLException {
+        session.noteResult(h2);
+    }
+
     void cancelStatement() {
         statements.cancelStatement();
     }
@@ -156,6 +168,7 @@ public final class FlotillaConnection implements Connection {
 
     private void breakOff(String why) {
         if (closed.compareAndSet(false, true)) {
+            whyClosed = why + ". The connection is closed: open another one.";
             statements.breakOff(why);
             // The running statement may take long to end.
             Thread closer = new Thread(this::end, "flotilla-abort");
@@ -414,6 +427,9 @@ public final class FlotillaConnection implements Connection {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
+        if (type == HealthCheck.class && health != null) {
+            return type.cast(health);
+        }
         if (type == DatabaseBackups.class) {
             return type.cast(session().backups());
         }
@@ -430,6 +446,7 @@ public final class FlotillaConnection implements Connection {
     @Override
     public boolean isWrapperFor(Class<?> type) throws SQLException {
         return type.isInstance(this)
+                || (type == HealthCheck.class && health != null)
                 || type == DatabaseJobs.class
                 || type == DatabaseBackups.class
                 || type == JobInserts.class

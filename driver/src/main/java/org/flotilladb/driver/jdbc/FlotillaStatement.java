@@ -113,7 +113,12 @@ class FlotillaStatement implements Statement {
 
     /** Runs a text that was already checked. */
     final <T> T runChecked(String sql, Work<T> work) throws SQLException {
-        return connection.execute(this, sql, queryTimeoutSeconds, h2 -> work.run(on(h2)));
+        return connection.execute(this, sql, queryTimeoutSeconds, h2 -> {
+            Statement statement = on(h2);
+            T result = work.run(statement);
+            connection.noteResult(statement);
+            return result;
+        });
     }
 
     /** Runs many executions of a checked text together. Returns empty if they must run one by one. */

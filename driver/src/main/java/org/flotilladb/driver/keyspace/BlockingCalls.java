@@ -5,11 +5,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.proto.ResponseWait;
-import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.ReadObstacle;
 import org.flotilladb.region.runtime.StorageException;
@@ -31,15 +29,6 @@ public final class BlockingCalls {
     /** Waits for the response of a request that can be cancelled. */
     public static <T> T await(CompletableFuture<T> response) {
         return await(response, false);
-    }
-
-    /** Waits for a read. Repeats a read of the newest versions on this thread when its obstacle has ended. */
-    static <T> T read(Transaction transaction, Supplier<CompletableFuture<T>> read) {
-        CompletableFuture<T> response = read.get();
-        while (response.isCompletedExceptionally() && await(transaction.newest().awaitRetry())) {
-            response = read.get();
-        }
-        return await(response);
     }
 
     /**
@@ -169,6 +158,11 @@ public final class BlockingCalls {
                 case REFUSED -> KeySpaceException.Kind.REFUSED;
                 case INTERNAL -> KeySpaceException.Kind.INTERNAL;
             };
+            if (client.contention() != null) {
+                return new KeySpaceException(kind, client.getMessage(), client)
+                        .contendedFor(
+                                client.contention().key(), client.contention().otherTs());
+            }
             return kind == KeySpaceException.Kind.READ_AGAIN
                     ? new KeySpaceException(reason(client.obstacle()))
                     : new KeySpaceException(kind, client.getMessage(), client);

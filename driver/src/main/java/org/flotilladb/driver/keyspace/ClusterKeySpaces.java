@@ -80,6 +80,7 @@ public final class ClusterKeySpaces {
         }
         TransactionClient client = new TransactionClient(settings, environment);
         client.named(thisProcess());
+        NettyTransport forListening = transport.sibling();
         return new RegionKeySpace(
                 client,
                 isProtected(hosts, security)
@@ -88,7 +89,11 @@ public final class ClusterKeySpaces {
                 () -> status(transport, client.placement()),
                 () -> transport.loginEnd() == null ? null : new IllegalStateException(transport.loginEnd()),
                 () -> null,
-                network::close);
+                new ClusterInstances(client, forListening),
+                () -> {
+                    forListening.close();
+                    network.close();
+                });
     }
 
     /**
@@ -158,15 +163,21 @@ public final class ClusterKeySpaces {
         return host == null ? of : of + " on " + host;
     }
 
-    /** A URL may have the addresses of nodes that have left, or that have not started yet. */
-    private static List<NodeCounter> status(MessageTransport transport, PlacementClient placement) {
+    static CompletableFuture<List<String>> members(PlacementClient placement) {
         PlacementRequest request = PlacementRequest.newBuilder()
                 .setClusterInfo(ClusterInfoRequest.getDefaultInstance())
                 .build();
-        List<String> members = BlockingCalls.await(placement.call(request)).getClusterInfo().getStoresList().stream()
-                .map(StoreInfo::getAddress)
-                .filter(address -> !address.isEmpty())
-                .toList();
+        return placement
+                .call(request)
+                .thenApply(response -> response.getClusterInfo().getStoresList().stream()
+                        .map(StoreInfo::getAddress)
+                        .filter(address -> !address.isEmpty())
+                        .toList());
+    }
+
+    /** A URL may have the addresses of nodes that have left, or that have not started yet. */
+    private static List<NodeCounter> status(MessageTransport transport, PlacementClient placement) {
+        List<String> members = BlockingCalls.await(members(placement));
         List<String> hosts = Stream.concat(placement.nodes().stream(), members.stream())
                 .distinct()
                 .toList();

@@ -19,6 +19,7 @@ final class IndexRowsCursor implements ReferenceCursor {
     private static final int PAGE_ENTRIES = 512;
     private static final int MAX_PAGE_BYTES = 1 << 20;
 
+    private final MeasuredCalls calls;
     private final Transaction transaction;
     private final PushdownReads reads;
     private final byte[] end;
@@ -32,7 +33,14 @@ final class IndexRowsCursor implements ReferenceCursor {
     private Pair entry;
 
     IndexRowsCursor(
-            Transaction transaction, PushdownReads reads, byte[] start, byte[] end, byte[] rowPrefix, int limitHint) {
+            MeasuredCalls calls,
+            Transaction transaction,
+            PushdownReads reads,
+            byte[] start,
+            byte[] end,
+            byte[] rowPrefix,
+            int limitHint) {
+        this.calls = calls;
         this.limitHint = Math.min(limitHint, PAGE_ENTRIES);
         this.transaction = transaction;
         this.reads = reads;
@@ -57,7 +65,7 @@ final class IndexRowsCursor implements ReferenceCursor {
         int limit = entry != null ? PAGE_ENTRIES : limitHint > 0 ? limitHint : FIRST_PAGE_ENTRIES;
         int maxRows = entry != null || limitHint > 0 ? limit : FIRST_PAGE_ROWS;
         PushdownPage content =
-                BlockingCalls.await(reads.scanWithReferenced(from, end, limit, MAX_PAGE_BYTES, rowPrefix, maxRows));
+                calls.await(reads.scanWithReferenced(from, end, limit, MAX_PAGE_BYTES, rowPrefix, maxRows));
         byte[] resumeKey = content.page().resumeKey();
         reads.markRead(from, resumeKey == null ? end : resumeKey);
         from = resumeKey;

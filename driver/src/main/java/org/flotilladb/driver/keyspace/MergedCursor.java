@@ -23,6 +23,7 @@ final class MergedCursor implements KeyCursor {
     private static final int MAX_PAGE_ROWS = 2048;
     private static final int MAX_PAGE_BYTES = 1 << 20;
 
+    private final MeasuredCalls calls;
     private final Transaction transaction;
     private final long readTs;
     private final boolean reverse;
@@ -43,6 +44,7 @@ final class MergedCursor implements KeyCursor {
     private byte[] value;
 
     MergedCursor(
+            MeasuredCalls calls,
             Transaction transaction,
             long readTs,
             byte[] start,
@@ -50,6 +52,7 @@ final class MergedCursor implements KeyCursor {
             boolean reverse,
             int limitHint,
             long savepoint) {
+        this.calls = calls;
         this.transaction = transaction;
         this.readTs = readTs;
         this.start = start;
@@ -157,7 +160,7 @@ final class MergedCursor implements KeyCursor {
                     : transaction.tryScan(start, end, reverse, pageRows, localBytes, readTs);
             boolean isRemote = next == Page.NOT_SERVED;
             if (isRemote) {
-                next = ahead != null ? BlockingCalls.await(ahead) : BlockingCalls.read(transaction, this::requestPage);
+                next = ahead != null ? calls.await(ahead) : calls.read(transaction, this::requestPage);
             }
             page = next.rows();
             pageAt = 0;

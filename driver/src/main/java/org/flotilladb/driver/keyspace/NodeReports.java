@@ -8,12 +8,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.netty.ClientHandshake;
@@ -58,39 +67,93 @@ public final class NodeReports {
         NettyThreads threads = new NettyThreads("flotilla-status", 1);
         try (MessageTransport transport =
                 new NettyTransport(threads, new ClientHandshake(), security.forStatus(), threads::close)) {
-            NodeReports all = new NodeReports();
-            all.add(transport, hosts);
-            Set<String> others = new TreeSet<>();
-            all.answers().forEach(status -> others.addAll(status.getOtherNodesList()));
-            for (String host : Set.copyOf(hosts)) {
-                if (!others.isEmpty()
-                        && !others.contains(host)
-                        && !all.reports.get(host).runs()) {
-                    all.unused.put(host, all.reports.remove(host));
-                }
-            }
-            others.removeAll(all.reports.keySet());
-            all.add(transport, others);
-            all.removeDuplicates(hosts);
-            return all;
+            return ask(transport, hosts, 2 * TIMEOUT_MS);
         }
     }
 
-    private void add(MessageTransport transport, Iterable<String> addresses) {
-        Envelope request = Envelope.newBuilder()
-                .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-                .build();
-        Map<String, CompletableFuture<MessageTransport.Reply>> asked = new LinkedHashMap<>();
-        addresses.forEach(address -> asked.put(address, transport.ask(address, request, TIMEOUT_MS)));
-        asked.forEach((address, answer) -> {
-            MessageTransport.Reply reply = BlockingCalls.await(answer);
+    public static NodeReports ask(MessageTransport transport, List<String> hosts, long timeoutMs) {
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        Map<String, CompletableFuture<Reply>> asked = new ConcurrentSkipListMap<>();
+        hosts.forEach(host -> askWithOthers(transport, host, asked));
+        // The nodes that a response names were asked before it counts as complete.
+        Map<String, Reply> replies = await(asked, deadlineNs);
+        while (replies.size() < asked.size()) {
+            replies = await(asked, deadlineNs);
+        }
+        NodeReports all = new NodeReports();
+        for (String address : Stream.concat(hosts.stream(), replies.keySet().stream())
+                .distinct()
+                .toList()) {
+            Reply reply = replies.get(address);
             MessageTransport.Failure failure = reply.failure();
-            reports.put(
+            all.reports.put(
                     address,
                     failure == null
                             ? new Report(reply.response().getStatusResponse(), "", null)
                             : new Report(null, reason(address, failure.message()), failure.kind()));
+        }
+        Set<String> others = new TreeSet<>();
+        all.answers().forEach(status -> others.addAll(status.getOtherNodesList()));
+        for (String host : Set.copyOf(hosts)) {
+            if (!others.isEmpty()
+                    && !others.contains(host)
+                    && !all.reports.get(host).runs()) {
+                all.unused.put(host, all.reports.remove(host));
+            }
+        }
+        all.removeDuplicates(hosts);
+        return all;
+    }
+
+    private static void askWithOthers(
+            MessageTransport transport, String address, Map<String, CompletableFuture<Reply>> asked) {
+        CompletableFuture<Reply> complete = new CompletableFuture<>();
+        if (asked.putIfAbsent(address, complete) == null) {
+            Envelope request = Envelope.newBuilder()
+                    .setStatusRequest(NodeStatusRequest.getDefaultInstance())
+                    .build();
+            var unused = transport.ask(address, request, TIMEOUT_MS).thenAccept(reply -> {
+                reply.response()
+                        .getStatusResponse()
+                        .getOtherNodesList()
+                        .forEach(other -> askWithOthers(transport, other, asked));
+                complete.complete(reply);
+            });
+        }
+    }
+
+    /** A node without a reply at the deadline has timed out. */
+    static Map<String, Reply> await(Map<String, CompletableFuture<Reply>> asked, long deadlineNs) {
+        Reply late = new Reply(
+                Envelope.getDefaultInstance(),
+                new MessageTransport.Failure(MessageTransport.Failure.Kind.TIMED_OUT, "no answer in time"));
+        Map<String, Reply> replies = new LinkedHashMap<>();
+        asked.forEach((address, reply) -> replies.put(address, awaitOr(reply, late, deadlineNs)));
+        return replies;
+    }
+
+    /** The future must not fail. An interrupt ends the wait, and stays set. */
+    static <T> T awaitOr(CompletableFuture<T> future, T late, long deadlineNs) {
+        try {
+            return future.get(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return late;
+        } catch (ExecutionException | TimeoutException e) {
+            return late;
+        }
+    }
+
+    /** A lost majority counts at once, also before the remaining nodes have noticed it. */
+    public ClusterHealth health() {
+        SortedMap<String, String> missing = new TreeMap<>();
+        reports.forEach((address, report) -> {
+            if (!report.runs()) {
+                missing.put(address, report.failure);
+            }
         });
+        String problem = problem(2 * missing.size() < reports.size());
+        return new ClusterHealth(problem == null ? "" : problem, List.copyOf(new TreeSet<>(reports.keySet())), missing);
     }
 
     /** Removes the address from the message of a failure, because the reader already knows it. */
@@ -150,6 +213,10 @@ public final class NodeReports {
      * Returns the reason why the cluster cannot run statements, with a remedy, or null if a node reaches a majority.
      */
     public String problem() {
+        return problem(true);
+    }
+
+    private String problem(boolean mayServe) {
         List<NodeStatusResponse> answers = answers();
         String missing = reports.entrySet().stream()
                 .filter(each -> !each.getValue().runs())
@@ -159,7 +226,7 @@ public final class NodeReports {
         if (running == 0) {
             return "No node answers: " + missing + ". Start the nodes, or correct the addresses.";
         }
-        if (answers.stream().anyMatch(status -> status.getStoreId() != 0 && !isCutOff(status))) {
+        if (mayServe && answers.stream().anyMatch(status -> status.getStoreId() != 0 && !isCutOff(status))) {
             return null;
         }
         if (answers.isEmpty() && running * 2 > reports.size()) {

@@ -2,8 +2,8 @@ package org.flotilladb.driver.keyspace;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.driver.metrics.FlotillaMetric;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.proto.NodeStatusResponse;
 
 /** Converts the status of a node into the rows of {@code FLOTILLA_STATUS()}. */
@@ -16,36 +16,14 @@ public final class NodeStatusRows {
         lines.add(new NodeCounter(node, "pid", Long.toString(status.getPid())));
         lines.add(new NodeCounter(node, "store_id", Long.toHexString(status.getStoreId())));
         addProblems(lines, node, status);
-        lines.add(new NodeCounter(node, "regions", Long.toString(status.getRegions())));
-        lines.add(new NodeCounter(node, "leaders", Long.toString(status.getLeaders())));
-        lines.add(new NodeCounter(node, "syncs", Long.toString(status.getLogSyncs())));
-        lines.add(new NodeCounter(node, "sync_us", Long.toString(status.getLogSyncUs())));
-        lines.add(new NodeCounter(node, "log_entries", Long.toString(status.getLogEntries())));
-        lines.add(new NodeCounter(node, "messages_sent", Long.toString(status.getMessagesSent())));
-        lines.add(new NodeCounter(node, "requests", Long.toString(status.getRequests())));
-        lines.add(new NodeCounter(node, "one_phase_commits", Long.toString(status.getOnePhaseCommits())));
-        lines.add(new NodeCounter(node, "two_phase_commits", Long.toString(status.getTwoPhaseCommits())));
-        lines.add(new NodeCounter(node, "old_versions_removed", Long.toString(status.getOldVersionsRemoved())));
-        lines.add(new NodeCounter(node, "dropped_ranges_removed", Long.toString(status.getDroppedRangesRemoved())));
-        lines.add(new NodeCounter(node, "reads_newest_leader", Long.toString(status.getNewestReadsAtLeaders())));
-        lines.add(new NodeCounter(node, "reads_newest_replica", Long.toString(status.getNewestReadsAtReplicas())));
-        lines.add(new NodeCounter(
-                node, "reads_newest_several_regions", Long.toString(status.getNewestReadsOfSeveralRegions())));
-        lines.add(new NodeCounter(node, "reads_stale", Long.toString(status.getStaleReads())));
-        lines.add(new NodeCounter(node, "reads_closed", Long.toString(status.getClosedReads())));
-        lines.add(new NodeCounter(node, "reads_timestamp", Long.toString(status.getTimestampReads())));
-        for (RemoteReadReason reason : RemoteReadReason.values()) {
-            String name = reason.counterName();
-            lines.add(new NodeCounter(node, name, Long.toString(status.getRemoteQueriesOrDefault(name, 0))));
+        for (FlotillaMetric metric : FlotillaMetric.ALL) {
+            for (FlotillaMetric.MetricSeries series : metric.series()) {
+                long value = series.reader().applyAsLong(status);
+                if (value != FlotillaMetric.ABSENT) {
+                    lines.add(new NodeCounter(node, series.key(), Long.toString(value)));
+                }
+            }
         }
-        lines.add(new NodeCounter(node, "lease_holder_wait_ms", Long.toString(status.getLeaseHolderWaitMs())));
-        lines.add(new NodeCounter(node, "transactions_waiting", Long.toString(status.getTransactionsWaiting())));
-        lines.add(new NodeCounter(node, "sessions", Long.toString(status.getSessions())));
-        lines.add(new NodeCounter(node, "session_requests", Long.toString(status.getSessionRequests())));
-        lines.add(new NodeCounter(node, "row_blocks_bytes", Long.toString(status.getRowBlocksBytes())));
-        lines.add(new NodeCounter(node, "process_cpu_ms", Long.toString(status.getProcessCpuMs())));
-        lines.add(new NodeCounter(node, "compiler_ms", Long.toString(status.getCompilerMs())));
-        lines.add(new NodeCounter(node, "heap_used_bytes", Long.toString(status.getHeapUsedBytes())));
         return lines;
     }
 

@@ -43,6 +43,7 @@ final class ProgramCursor implements ResultCursor {
         }
     }
 
+    private final MeasuredCalls calls;
     private final PushdownReads reads;
     private final byte[] program;
     private final byte[] end;
@@ -56,7 +57,8 @@ final class ProgramCursor implements ResultCursor {
     private byte[] result;
 
     /** @param limitHint the rows of the first request, or 0; later requests grow */
-    ProgramCursor(PushdownReads reads, byte[] program, byte[] start, byte[] end, int limitHint) {
+    ProgramCursor(MeasuredCalls calls, PushdownReads reads, byte[] program, byte[] start, byte[] end, int limitHint) {
+        this.calls = calls;
         this.reads = reads;
         this.program = program;
         this.unassigned = start;
@@ -104,7 +106,7 @@ final class ProgramCursor implements ResultCursor {
             if (response != null) {
                 return response;
             }
-            BlockingCalls.await(CompletableFuture.anyOf(parts.stream()
+            calls.await(CompletableFuture.anyOf(parts.stream()
                     .map(part -> part.request)
                     .filter(Objects::nonNull)
                     .toArray(CompletableFuture<?>[]::new)));
@@ -119,7 +121,7 @@ final class ProgramCursor implements ResultCursor {
     private void addParts() {
         while (parts.size() < (readsAhead() ? MAX_PARALLEL_REGIONS : 1)
                 && Arrays.compareUnsigned(unassigned, end) < 0) {
-            byte[] partEnd = BlockingCalls.await(reads.endInRegion(unassigned, end));
+            byte[] partEnd = calls.await(reads.endInRegion(unassigned, end));
             parts.add(new Part(unassigned, partEnd));
             unassigned = partEnd;
         }
@@ -135,7 +137,7 @@ final class ProgramCursor implements ResultCursor {
         if (part.request == null || !part.request.isDone()) {
             return;
         }
-        PushdownPage content = BlockingCalls.await(part.request);
+        PushdownPage content = calls.await(part.request);
         part.request = null;
         long sizeBytes = RESPONSE_OVERHEAD_BYTES + (content.result() == null ? 0 : content.result().length);
         for (Pair each : content.page().rows()) {

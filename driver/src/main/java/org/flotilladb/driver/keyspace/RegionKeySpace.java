@@ -2,13 +2,20 @@ package org.flotilladb.driver.keyspace;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.driver.health.ClusterHealth;
+import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.InstanceChannel;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
+import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
@@ -41,6 +48,7 @@ public final class RegionKeySpace implements KeySpace {
     private final Supplier<List<NodeCounter>> status;
     private final Supplier<RuntimeException> failure;
     private final Supplier<String> warning;
+    private final InstanceChannel instances;
     private final Runnable onClose;
     private final ClusterAdmin cluster;
     private final KeyScope scope;
@@ -60,14 +68,15 @@ public final class RegionKeySpace implements KeySpace {
             Supplier<List<NodeCounter>> status,
             Supplier<RuntimeException> failure,
             Supplier<String> warning,
+            InstanceChannel instances,
             Runnable onClose) {
-        this(client, location, status, failure, warning, onClose, KeyScope.ALL, client.placement()::audit);
+        this(client, location, status, failure, warning, instances, onClose, KeyScope.ALL, client.placement()::audit);
     }
 
     /** Returns a view for the sessions that a node runs for clients. It must not be closed. */
     public RegionKeySpace forSessions(KeyScope ofUsers, Consumer<AuditRequest> auditLog) {
         return new RegionKeySpace(
-                client, Location.SESSIONS_OF_NODE, status, failure, warning, () -> {}, ofUsers, event -> {
+                client, Location.SESSIONS_OF_NODE, status, failure, warning, instances, () -> {}, ofUsers, event -> {
                     auditLog.accept(event);
                     return CompletableFuture.completedFuture(null);
                 });
@@ -79,6 +88,7 @@ public final class RegionKeySpace implements KeySpace {
             Supplier<List<NodeCounter>> status,
             Supplier<RuntimeException> failure,
             Supplier<String> warning,
+            InstanceChannel instances,
             Runnable onClose,
             KeyScope scope,
             Function<AuditRequest, CompletableFuture<?>> audit) {
@@ -90,6 +100,7 @@ public final class RegionKeySpace implements KeySpace {
         this.status = status;
         this.failure = failure;
         this.warning = warning;
+        this.instances = instances;
         this.onClose = onClose;
     }
 
@@ -226,6 +237,32 @@ public final class RegionKeySpace implements KeySpace {
         return stopped == null
                 ? null
                 : new KeySpaceException(KeySpaceException.Kind.CLOSED, stopped.getMessage(), stopped);
+    }
+
+    @Override
+    public InstanceChannel instances() {
+        return instances;
+    }
+
+    /** See {@link HealthCheck}. */
+    public ClusterHealth health() {
+        KeySpaceException stopped = failure();
+        if (stopped != null || closed.get()) {
+            return new ClusterHealth(
+                    stopped != null ? stopped.getMessage() : "The connections to the database are closed.",
+                    List.of(),
+                    new TreeMap<>());
+        }
+        if (!isOfThisProcess()) {
+            return NodeReports.ask(
+                            client.environment().transport(), client.placement().nodes(), HealthCheck.TIMEOUT_MS)
+                    .health();
+        }
+        SortedMap<String, String> missing = new TreeMap<>();
+        status().stream()
+                .filter(line -> line.name().equals("stopped"))
+                .forEach(line -> missing.put(line.node(), line.value()));
+        return new ClusterHealth("", client.placement().nodes(), missing);
     }
 
     @Override

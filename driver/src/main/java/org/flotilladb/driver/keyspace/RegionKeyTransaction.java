@@ -3,12 +3,16 @@ package org.flotilladb.driver.keyspace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
+import org.flotilladb.engine.keyspace.StatementWaits;
+import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.LockedRow;
@@ -30,6 +34,7 @@ final class RegionKeyTransaction implements KeyTransaction {
     private final Transaction transaction;
     private final TransactionMode mode;
     private final KeyScope scope;
+    private final MeasuredCalls calls = new MeasuredCalls();
     /** Why the last statement could not read the newest versions; null if it could. */
     private ReadObstacle obstacle;
 
@@ -50,18 +55,18 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private long readTimestamp() {
         recordRead();
-        return transaction.isUnconfirmed() ? LateTimestamps.PENDING : BlockingCalls.await(transaction.readTs());
+        return transaction.isUnconfirmed() ? LateTimestamps.PENDING : calls.await(transaction.readTs());
     }
 
     @Override
     public void deferTimestamp(boolean readsEarly) {
-        BlockingCalls.await(transaction.deferTimestamp(readsEarly));
+        calls.await(transaction.deferTimestamp(readsEarly));
     }
 
     @Override
     public void confirm() {
         if (transaction.isUnconfirmed()) {
-            BlockingCalls.await(transaction.readTs());
+            calls.await(transaction.readTs());
         }
     }
 
@@ -156,7 +161,7 @@ final class RegionKeyTransaction implements KeyTransaction {
     @Override
     public byte[] get(byte[] key) {
         scope.requireRead(key);
-        return BlockingCalls.read(transaction, () -> transaction.get(key));
+        return calls.read(transaction, () -> transaction.get(key));
     }
 
     @Override
@@ -164,7 +169,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         if (keys.isEmpty()) {
             return List.of();
         }
-        List<byte[]> newest = BlockingCalls.read(transaction, () -> transaction.getAll(keys));
+        List<byte[]> newest = calls.read(transaction, () -> transaction.getAll(keys));
         if (mark < 0) {
             return newest;
         }
@@ -181,7 +186,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public List<byte[]> getAllCommitted(List<byte[]> keys) {
-        return keys.isEmpty() ? List.of() : BlockingCalls.read(transaction, () -> transaction.getAllCommitted(keys));
+        return keys.isEmpty() ? List.of() : calls.read(transaction, () -> transaction.getAllCommitted(keys));
     }
 
     @Override
@@ -204,7 +209,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public List<byte[]> peekAll(List<byte[]> keys) {
-        return BlockingCalls.read(transaction, () -> transaction.peekAll(keys));
+        return calls.read(transaction, () -> transaction.peekAll(keys));
     }
 
     @Override
@@ -215,7 +220,7 @@ final class RegionKeyTransaction implements KeyTransaction {
     @Override
     public KeyCursor scan(byte[] start, byte[] end, boolean reverse, int limitHint, long mark) {
         scope.requireRead(start);
-        return new MergedCursor(transaction, readTimestamp(), start, end, reverse, limitHint, mark);
+        return new MergedCursor(calls, transaction, readTimestamp(), start, end, reverse, limitHint, mark);
     }
 
     @Override
@@ -231,14 +236,21 @@ final class RegionKeyTransaction implements KeyTransaction {
     @Override
     public ResultCursor evaluate(byte[] start, byte[] end, byte[] program, int limitHint) {
         confirm();
-        return new ProgramCursor(new PushdownReads(transaction, readTimestamp()), program, start, end, limitHint);
+        return new ProgramCursor(
+                calls, new PushdownReads(transaction, readTimestamp()), program, start, end, limitHint);
     }
 
     @Override
     public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix, int limitHint) {
         return PushdownReads.canScanWithReferenced(transaction, start, end)
                 ? new IndexRowsCursor(
-                        transaction, new PushdownReads(transaction, readTimestamp()), start, end, keyPrefix, limitHint)
+                        calls,
+                        transaction,
+                        new PushdownReads(transaction, readTimestamp()),
+                        start,
+                        end,
+                        keyPrefix,
+                        limitHint)
                 : scan(start, end, false, limitHint);
     }
 
@@ -308,26 +320,26 @@ final class RegionKeyTransaction implements KeyTransaction {
     public byte[] lock(byte[] key, long waitMs) {
         scope.requireWrite(key);
         requireTimestamp();
-        return BlockingCalls.await(transaction.lock(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
+        return lockCall(() -> transaction.lock(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
     }
 
     @Override
     public LockedValue lockIfPresent(byte[] key, long waitMs) {
         requireTimestamp();
-        LockedRow row = BlockingCalls.await(transaction.lockIfPresent(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
+        LockedRow row = lockCall(() -> transaction.lockIfPresent(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
         return row.value() == null ? null : new LockedValue(row.value(), row.isNewer());
     }
 
     @Override
     public void lockUnchanged(List<byte[]> keys) {
-        BlockingCalls.await(transaction.lockUnchanged(keys));
+        lockCall(() -> transaction.lockUnchanged(keys));
     }
 
     @Override
     public NewKeys lockNew(List<byte[]> keys, long waitMs) {
         requireTimestamp();
         recordRead();
-        var found = BlockingCalls.await(transaction.lockNew(keys, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
+        var found = lockCall(() -> transaction.lockNew(keys, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
         return new NewKeys(found.existing(), found.foundNewer());
     }
 
@@ -351,10 +363,41 @@ final class RegionKeyTransaction implements KeyTransaction {
         // A single statement in autocommit mode holds no locks before its commit, so it waits for the locks of other
         // transactions here.
         boolean writes = transaction.hasWrites();
-        BlockingCalls.awaitOutcome(mode.explicit() ? transaction.commit() : transaction.commit(mode.lockTimeoutMs()));
         if (writes) {
+            calls.measure(RequestKind.COMMIT, this::awaitCommit);
             recordRead();
+        } else {
+            awaitCommit();
         }
+    }
+
+    private Void awaitCommit() {
+        return BlockingCalls.awaitOutcome(
+                mode.explicit() ? transaction.commit() : transaction.commit(mode.lockTimeoutMs()));
+    }
+
+    private <T> T lockCall(Supplier<CompletableFuture<T>> request) {
+        return calls.measure(RequestKind.LOCK, () -> BlockingCalls.await(request.get()));
+    }
+
+    @Override
+    public void measureWith(StatementWaits waits) {
+        calls.countIn(waits);
+    }
+
+    @Override
+    public long startTs() {
+        return transaction.startTs();
+    }
+
+    @Override
+    public long commitTs() {
+        return transaction.commitTs();
+    }
+
+    @Override
+    public List<byte[]> lockedKeys() {
+        return transaction.lockedKeys();
     }
 
     @Override

@@ -12,7 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.flotilladb.driver.health.ClusterHealth;
+import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.keyspace.NodeReports;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.Reply;
@@ -95,6 +99,17 @@ public final class SessionCluster implements AutoCloseable {
     /** Whether a node has ended the login, so that new sessions need other connections. */
     public boolean hasLoginEnded() {
         return network.transport().loginEnd() != null;
+    }
+
+    /** See {@link HealthCheck}. */
+    public ClusterHealth health() {
+        return NodeReports.ask(
+                        network.transport(),
+                        Stream.concat(hosts.stream(), members.stream())
+                                .distinct()
+                                .toList(),
+                        HealthCheck.TIMEOUT_MS)
+                .health();
     }
 
     long nextSessionId() {

@@ -189,13 +189,20 @@ final class SessionLink {
             if (response != null) {
                 return response;
             }
+            String why = whyLost;
             if (attempt.wasReceived) {
                 deadlineNs = 0;
                 if (attempt.hasCommitted()) {
+                    closed |= attempt.isTerminated;
                     return SessionResponse.newBuilder()
                             .setResult(attempt.result)
                             .build();
                 }
+            }
+            if (attempt.isTerminated) {
+                leave(why);
+                closed = true;
+                throw unavailable(why + ": open another connection.");
             }
             if (attempt.isCancelled && !inTransaction) {
                 throw DbException.getJdbcSQLException(ErrorCode.STATEMENT_WAS_CANCELED);
@@ -241,6 +248,7 @@ final class SessionLink {
         private boolean wasReceived;
 
         private boolean isCancelled;
+        private boolean isTerminated;
 
         /** What the node may commit: a transaction with a marker and a result, or anything. */
         private ByteString mayCommit = ByteString.EMPTY;
@@ -334,6 +342,7 @@ final class SessionLink {
                 return response;
             }
             place = null;
+            isTerminated = response.getIsTerminated();
             whyLost = failure == null ? response.getGone() + response.getInterrupted() : failure.message();
             wasReceived |= failure == null
                     ? response.hasInterrupted()

@@ -8,8 +8,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
+import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.NodeStatusRows;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
+import org.flotilladb.driver.metrics.MetricSource;
+import org.flotilladb.driver.metrics.MetricSources;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.region.client.TransactionClient;
@@ -202,7 +205,17 @@ final class EmbeddedDatabase {
         client.named("this process");
         RegionKeySpace.Location location =
                 path == null ? RegionKeySpace.Location.MEMORY : RegionKeySpace.Location.DIRECTORY;
-        return new RegionKeySpace(client, location, this::status, this::failure, this::warning, this::closeUnderUsers);
+        KeySpace keySpace = new RegionKeySpace(
+                client,
+                location,
+                this::status,
+                this::failure,
+                this::warning,
+                new ClusterInstances(client, null),
+                this::closeUnderUsers);
+        stores.forEach((address, store) -> keep(MetricSources.add(new MetricSource(
+                address, () -> ProcessStatus.of(store), values -> MetricSource.surveyCluster(keySpace, values)))::run));
+        return keySpace;
     }
 
     /**

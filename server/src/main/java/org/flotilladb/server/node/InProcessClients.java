@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import java.util.List;
 import java.util.function.Supplier;
 import org.flotilladb.driver.keyspace.ClientScheduler;
+import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -56,6 +57,7 @@ final class InProcessClients implements AutoCloseable {
                         transport, node.nodes().stream().sorted().toList(), host -> true),
                 failure,
                 () -> null,
+                new ClusterInstances(client, transport),
                 () -> {});
     }
 

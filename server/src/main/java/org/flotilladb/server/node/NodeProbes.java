@@ -6,6 +6,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.flotilladb.driver.metrics.MetricSource;
+import org.flotilladb.driver.metrics.PrometheusText;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -16,7 +18,7 @@ import org.flotilladb.server.node.http.HttpPort.Page;
 import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 
-/** Answers whether a node lives and whether it is ready, from the first moment of its start. Safe for use by many threads. */
+/** Answers whether a node lives and whether it is ready, and shows its metrics, from the first moment of its start. Safe for use by many threads. */
 final class NodeProbes implements AutoCloseable {
     private static final long MAX_SILENT_MS = 3000;
 
@@ -29,11 +31,15 @@ final class NodeProbes implements AutoCloseable {
     private final ThreadScheduler thread = new ThreadScheduler("flotilla-probes", 1);
     private volatile Supplier<String> waitsFor = () -> "the start of its Store";
     private volatile Running running;
+    private final ThreadScheduler metricsThread = new ThreadScheduler("flotilla-metrics-page", 1);
+
+    /** Guarded by this. */
+    private CompletableFuture<Page> metrics = CompletableFuture.completedFuture(null);
 
     /** The check that has not begun yet, or null. Probes share it, so they cannot pile up. Guarded by this. */
     private CompletableFuture<Optional<String>> next;
 
-    private record Running(Store store, NodeDeparture departure, Supplier<KeySpace> cluster) {}
+    private record Running(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {}
 
     /** Sets the reason why the node has not started yet. */
     void startWaitsFor(Supplier<String> reason) {
@@ -41,8 +47,8 @@ final class NodeProbes implements AutoCloseable {
     }
 
     /** @param cluster is called on the thread of the checks */
-    void started(Store store, NodeDeparture departure, Supplier<KeySpace> cluster) {
-        running = new Running(store, departure, cluster);
+    void started(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {
+        running = new Running(store, departure, cluster, metrics);
     }
 
     boolean isReady() {
@@ -52,7 +58,22 @@ final class NodeProbes implements AutoCloseable {
     Map<String, Supplier<CompletableFuture<Page>>> pages() {
         return Map.of(
                 "/live", () -> CompletableFuture.completedFuture(page("live", whyNotLive())),
-                "/ready", () -> whyNotReady().thenApply(why -> page("ready", why)));
+                "/ready", () -> whyNotReady().thenApply(why -> page("ready", why)),
+                "/metrics", this::metrics);
+    }
+
+    /** Requests share a page that is being written, so they cannot pile up. */
+    private synchronized CompletableFuture<Page> metrics() {
+        Running node = running;
+        if (node == null) {
+            return CompletableFuture.completedFuture(
+                    new Page(503, "no metrics yet: this node waits for " + waitsFor.get()));
+        }
+        if (metrics.isDone()) {
+            metrics = CompletableFuture.supplyAsync(
+                    () -> new Page(200, PrometheusText.of(node.metrics)), metricsThread::execute);
+        }
+        return metrics;
     }
 
     private static Page page(String state, Optional<String> obstacle) {
@@ -114,6 +135,7 @@ final class NodeProbes implements AutoCloseable {
     @Override
     public void close() {
         thread.close();
+        metricsThread.close();
         timer.close();
     }
 }

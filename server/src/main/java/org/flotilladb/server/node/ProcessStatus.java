@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import org.flotilladb.driver.jdbc.DriverVersion;
+import org.flotilladb.driver.metrics.FlotillaMetric;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.region.store.Store;
 
@@ -44,6 +45,11 @@ public final class ProcessStatus {
                 .setTransactionsWaiting(store.counters().waiting())
                 .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())
                 .setRowBlocksBytes(store.blockBytes())
+                .putAllCounters(FlotillaMetric.ofProcess())
+                .putCounters("heap_max_bytes", runtime.maxMemory())
+                .putCounters("lock_waits", store.counters().lockWaits())
+                .putCounters("deadlocks", store.counters().deadlocks())
+                .putCounters("replication_lag_entries", store.counters().lagEntries())
                 .setVersion(DriverVersion.VERSION)
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.flotilladb.driver.metrics.MetricSource;
+import org.flotilladb.driver.metrics.MetricSources;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
@@ -24,6 +27,7 @@ import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageHandler;
+import org.flotilladb.proto.MessageHandler.Responder;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.RegionRequest;
@@ -121,6 +125,7 @@ public final class ServerNode implements AutoCloseable {
     private final NodeDeparture departure;
     private final NodeProbes probes;
     private final SessionHost sessions;
+    private final InquiryRelay inquiries;
 
     /** Null if the node requires no login. */
     private final ClientAuthenticator authenticator;
@@ -244,6 +249,7 @@ public final class ServerNode implements AutoCloseable {
                     this::clusterKnown,
                     cause -> fatal.accept("The node stops: " + cause.getMessage()));
             keep(store::closeAndWait);
+            inquiries = new InquiryRelay(keep(new ThreadScheduler("flotilla-inquiries", 1)));
             forwarder = new RequestForwarder(store, transport);
             background.onError(store::taskFailed);
             syncs.onError(store::taskFailed);
@@ -283,7 +289,15 @@ public final class ServerNode implements AutoCloseable {
             }
             departure = new NodeDeparture(store, missing, options.ephemeral());
             probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
-            probes.started(store, departure, keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS)));
+            NodeKeySpace forChecks = keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS));
+            MetricSource metrics = new MetricSource(own, this::status, values -> {
+                values.put("disk_available_bytes", disk.usableBytes());
+                values.put("disk_capacity_bytes", disk.capacityBytes());
+                MetricSource.surveyCluster(forChecks.get(), values);
+            });
+            keep(MetricSources.add(metrics)::run);
+            keep(MetricSources.add(MetricSource.PROCESS)::run);
+            probes.started(store, departure, forChecks, metrics);
             keep(new NodeBackups(this, own, peers));
             started = true;
         } catch (BindException e) {
@@ -642,8 +656,12 @@ public final class ServerNode implements AutoCloseable {
 
     /** Builds the status without requests to other nodes, because it is needed most when they do not respond. */
     private NodeStatusResponse status() {
-        return ProcessStatus.of(store).toBuilder()
-                .addAllOtherNodes(majority.last().asked())
+        NodeStatusResponse.Builder status = ProcessStatus.of(store).toBuilder();
+        security.expiresAt()
+                .ifPresent(end -> status.putCounters(
+                        "certificate_validity_seconds",
+                        Duration.between(Instant.now(), end).toSeconds()));
+        return status.addAllOtherNodes(majority.last().asked())
                 .addAllMissingNodes(majority.last().missing())
                 .setWaitsFor(founding.waitsFor())
                 .setSecurityWarning(
@@ -678,6 +696,7 @@ public final class ServerNode implements AutoCloseable {
         @Override
         public void onClose() {
             ownSessions.close();
+            inquiries.closed(this);
         }
 
         @Override
@@ -701,6 +720,8 @@ public final class ServerNode implements AutoCloseable {
                 responder.respond(AuditLog.report(request.getPlacementRequest().getAudit(), user));
             } else if (request.hasForward()) {
                 forwarder.forward(request, responder);
+            } else if (request.getPlacementRequest().hasInquiry()) {
+                inquiries.receive(request.getPlacementRequest().getInquiry(), this, responder);
             } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {
                 scans.execute(() -> store.onRequest(request, responder));
             } else {

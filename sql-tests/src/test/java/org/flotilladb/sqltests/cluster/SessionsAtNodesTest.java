@@ -215,7 +215,7 @@ class SessionsAtNodesTest {
                     .join()
                     .hasPage());
             while (NodeStatus.sum(counter, "sessions") > 0) {
-                Thread.yield();
+                assertFalse(Thread.interrupted());
             }
             assertTrue(slow.send(SessionRequest.newBuilder().setAnswer(ByteString.EMPTY))
                     .join()

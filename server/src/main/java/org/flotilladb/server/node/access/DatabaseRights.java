@@ -55,6 +55,10 @@ final class DatabaseRights implements AccessRights {
                             ANNOUNCE -> true;
                     case AUDIT ->
                         request.getPlacementRequest().getAudit().getDatabase().equals(database);
+                    case INQUIRY ->
+                        contains(request.getPlacementRequest().getInquiry().getDatabase());
+                    case LIST_WAITS ->
+                        containsAll(request.getPlacementRequest().getListWaits().getPrefixesList());
                     case SPLIT_AT ->
                         contains(request.getPlacementRequest().getSplitAt().getKey());
                     default -> false;

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.ConnectionAuthenticator;
 import org.flotilladb.proto.netty.ServerSecurity;
@@ -106,5 +107,10 @@ public final class NodeSecurity {
         }
         String expiry = certificates == null ? null : certificates.warning(now);
         return expiry == null ? "" : expiry;
+    }
+
+    /** Empty without certificates. */
+    public Optional<Instant> expiresAt() {
+        return Optional.ofNullable(certificates).map(TlsCertificates::expiresAt);
     }
 }

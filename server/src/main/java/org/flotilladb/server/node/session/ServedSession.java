@@ -81,6 +81,7 @@ final class ServedSession {
     /** Null until the session ends. */
     private @Nullable String whyEnded;
 
+    private volatile boolean isTerminated;
     private Runnable afterClose = () -> {};
 
     ServedSession(SessionOwner owner, long answerTimeoutMs) {
@@ -118,7 +119,7 @@ final class ServedSession {
         }
         if (begun == null) {
             end(String.valueOf(gone));
-            respond(from, SessionResponse.newBuilder().setGone(gone));
+            respond(from, SessionResponse.newBuilder().setGone(gone).setIsTerminated(isTerminated));
             return;
         }
         Operation operation = begun;
@@ -204,7 +205,9 @@ final class ServedSession {
                     to,
                     isValid && response != null
                             ? response
-                            : SessionResponse.newBuilder().setInterrupted(String.valueOf(ended)));
+                            : SessionResponse.newBuilder()
+                                    .setInterrupted(String.valueOf(ended))
+                                    .setIsTerminated(isTerminated));
         }
     }
 
@@ -314,6 +317,16 @@ final class ServedSession {
         if (inTransaction && idleNs() > limitNs) {
             end(why);
         }
+    }
+
+    /** Ends the session, and lets its client close the connection instead of moving it. */
+    synchronized void terminate(String why) {
+        isTerminated |= whyEnded == null;
+        end(why);
+    }
+
+    boolean isTerminated() {
+        return isTerminated;
     }
 
     /** Rolls back and closes, after the running operation has ended. The action runs then, or now if that has happened. */

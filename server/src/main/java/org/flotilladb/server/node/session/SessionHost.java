@@ -158,6 +158,7 @@ public final class SessionHost implements AutoCloseable {
                 SessionOperations operations =
                         new SessionOperations(databases.admit(request.getOpen(), rights), session::ask);
                 session.use(operations);
+                operations.supervise(request.getOpen().getClient(), session::terminate);
                 return operations.open(request.getOpen(), nodes.get());
             }
 
@@ -177,8 +178,8 @@ public final class SessionHost implements AutoCloseable {
             @Override
             public void closed(ServedSession session) {
                 sessions.remove(session);
-                // The next request of a session that has lost its transaction gets the reason.
-                if (!session.inTransaction()) {
+                // The next request of a session that has lost its transaction, or was terminated, gets the reason.
+                if (!session.inTransaction() && !session.isTerminated()) {
                     own.remove(id, session);
                 }
             }

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.driver.jdbc.HostedSession;
 import org.flotilladb.driver.jdbc.HostedSession.KeyColumns;
@@ -14,6 +15,7 @@ import org.flotilladb.driver.keyspace.MarkerGate;
 import org.flotilladb.driver.session.LobParts;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.MovableSession.KeptState;
+import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.factory.LobValues;
 import org.flotilladb.engine.factory.WireValues;
 import org.flotilladb.engine.factory.WireValues.PageReader;
@@ -48,6 +50,7 @@ final class SessionOperations implements MarkerGate.Announcements {
     /** A larger LOB is not on the heap, and stays here until the client reads it. */
     private static final int MAX_INLINE_LOB_BYTES = LobValues.MAX_MEMORY_BYTES;
 
+    private static final int MAX_NAME_CHARS = 200;
     private static final long LOB_LIFE_NS = 600_000_000_000L;
 
     private final Admitted admitted;
@@ -78,6 +81,13 @@ final class SessionOperations implements MarkerGate.Announcements {
         this.gate = new MarkerGate(admitted.keySpace(), this);
         this.job = new HostedImport(session, client);
         session.useGate(gate);
+    }
+
+    void supervise(String clientProcess, Consumer<String> terminate) {
+        session.supervise(new SessionControl(
+                clientProcess.substring(0, Math.min(clientProcess.length(), MAX_NAME_CHARS)),
+                statements::cancel,
+                terminate));
     }
 
     /** Completes the opening of the session. */
