@@ -63,6 +63,7 @@
     <flyway.version>11.7.2</flyway.version>
     <liquibase.version>4.31.1</liquibase.version>
     <spring-boot.version>4.0.7</spring-boot.version>
+    <micrometer.version>1.17.2</micrometer.version>
     <smallrye-config.version>3.16.0</smallrye-config.version>
     <asm.version>9.9.1</asm.version>
     <jmh.version>1.37</jmh.version>
@@ -81,7 +82,7 @@
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
     <test.argLine>${test.verification} -Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,sessions</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,prometheus,sessions</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>false</spotless.check.skip>
   </properties>
@@ -121,6 +122,7 @@
       <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><version>${flyway.version}</version></dependency>
       <dependency><groupId>org.liquibase</groupId><artifactId>liquibase-core</artifactId><version>${liquibase.version}</version></dependency>
       <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><version>${spring-boot.version}</version></dependency>
+      <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><version>${smallrye-config.version}</version></dependency>
       <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>

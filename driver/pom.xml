@@ -21,13 +21,17 @@
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- For the classes that Flyway, Liquibase, Quarkus and Spring Boot find in our jar. An application without them needs none. -->
+    <!-- For the classes that Flyway, Liquibase, Micrometer, Quarkus and Spring Boot find in our jar. An application without them needs none. -->
     <dependency>
       <groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><scope>provided</scope><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
       <groupId>org.liquibase</groupId><artifactId>liquibase-core</artifactId><scope>provided</scope><optional>true</optional>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>provided</scope><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><scope>provided</scope><optional>true</optional></dependency>

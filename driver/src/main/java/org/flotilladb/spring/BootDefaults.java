@@ -2,8 +2,11 @@ package org.flotilladb.spring;
 
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionBuilder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.ClassUtils;
 
 /**
  * Adds the support for Flotilla to a context. It is an initializer, because test slices load few auto-configurations, and an
@@ -11,6 +14,8 @@ import org.springframework.context.ConfigurableApplicationContext;
  */
 public final class BootDefaults
         implements ApplicationContextInitializer<ConfigurableApplicationContext>, BeanFactoryPostProcessor {
+    private static final String METRICS = "flotillaMetrics";
+
     static {
         // A modular application may leave the jars of Spring that it does not name on the class path.
         BootDefaults.class
@@ -26,6 +31,16 @@ public final class BootDefaults
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
         beans.addBeanPostProcessor(new DataSourceDefaults(beans));
+        beans.addBeanPostProcessor(new ActuatorHealth(beans));
         TestDatabaseFallback.addTo(beans);
+        if (ClassUtils.isPresent(
+                        "io.micrometer.core.instrument.binder.MeterBinder", BootDefaults.class.getClassLoader())
+                && beans instanceof BeanDefinitionRegistry registry
+                && !beans.containsBean(METRICS)) {
+            registry.registerBeanDefinition(
+                    METRICS,
+                    BeanDefinitionBuilder.rootBeanDefinition("org.flotilladb.micrometer.FlotillaMetrics")
+                            .getBeanDefinition());
+        }
     }
 }

@@ -2,13 +2,19 @@ package org.flotilladb.driver.health;
 
 import java.util.List;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * @param problem why the database serves no statements, and what to do; empty if it serves
- * @param nodes the addresses of all nodes
+ * @param nodes the addresses of all nodes; empty if the connections are closed
  * @param missing those that do not answer, each with the reason
  */
 public record ClusterHealth(String problem, List<String> nodes, SortedMap<String, String> missing) {
+    /** For a database whose nodes were not asked. */
+    public static ClusterHealth without(String problem) {
+        return new ClusterHealth(problem, List.of(), new TreeMap<>());
+    }
+
     public boolean serves() {
         return problem.isEmpty();
     }

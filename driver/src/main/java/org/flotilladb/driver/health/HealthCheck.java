@@ -8,5 +8,7 @@ public interface HealthCheck {
     /** The longest time that a check takes. */
     long TIMEOUT_MS = 800;
 
+    String CLOSED = "The connections to the database are closed.";
+
     ClusterHealth check();
 }

@@ -248,10 +248,7 @@ public final class RegionKeySpace implements KeySpace {
     public ClusterHealth health() {
         KeySpaceException stopped = failure();
         if (stopped != null || closed.get()) {
-            return new ClusterHealth(
-                    stopped != null ? stopped.getMessage() : "The connections to the database are closed.",
-                    List.of(),
-                    new TreeMap<>());
+            return ClusterHealth.without(stopped != null ? stopped.getMessage() : HealthCheck.CLOSED);
         }
         if (!isOfThisProcess()) {
             return NodeReports.ask(

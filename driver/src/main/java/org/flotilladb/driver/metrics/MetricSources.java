@@ -3,8 +3,6 @@ package org.flotilladb.driver.metrics;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Future;
-import org.flotilladb.driver.jdbc.TimerThread;
 
 /** The sources of this process, and what shows them. JMX has them while a database or a node is open. Thread-safe. */
 public final class MetricSources {
@@ -18,11 +16,10 @@ public final class MetricSources {
 
     private static final MetricExporter JMX = source -> {
         MetricsBean bean = new MetricsBean(source);
-        Future<?> later = TimerThread.after(JMX_DELAY_MS, bean::register);
-        return () -> {
-            later.cancel(false);
-            bean.unregister();
-        };
+        Thread later = new Thread(null, () -> bean.registerAfter(JMX_DELAY_MS), "flotilla-jmx", 0, false);
+        later.setDaemon(true);
+        later.start();
+        return bean::unregister;
     };
 
     /** With the number of its users. Guarded by the class, like the next field. */

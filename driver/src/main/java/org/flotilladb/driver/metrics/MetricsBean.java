@@ -1,6 +1,8 @@
 package org.flotilladb.driver.metrics;
 
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import javax.management.Attribute;
 import javax.management.AttributeList;
 import javax.management.AttributeNotFoundException;
@@ -22,14 +24,24 @@ final class MetricsBean implements DynamicMBean {
 
     private final MetricSource source;
     private @Nullable ObjectName name;
-    private boolean isRemoved;
+    private final CountDownLatch removal = new CountDownLatch(1);
 
     MetricsBean(MetricSource source) {
         this.source = source;
     }
 
-    synchronized void register() {
-        if (isRemoved) {
+    void registerAfter(long delayMs) {
+        try {
+            if (!removal.await(delayMs, TimeUnit.MILLISECONDS)) {
+                register();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void register() {
+        if (removal.getCount() == 0) {
             return;
         }
         try {
@@ -49,7 +61,7 @@ final class MetricsBean implements DynamicMBean {
     }
 
     synchronized void unregister() {
-        isRemoved = true;
+        removal.countDown();
         try {
             if (name != null) {
                 ManagementFactory.getPlatformMBeanServer().unregisterMBean(name);

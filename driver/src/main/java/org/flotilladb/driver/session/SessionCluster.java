@@ -73,6 +73,8 @@ public final class SessionCluster implements AutoCloseable {
     /** Where the last session was opened. */
     private volatile String preferred;
 
+    private volatile boolean isClosed;
+
     public SessionCluster(List<String> hosts, ClientSecurity security, long timeoutMs) throws SQLException {
         this.network = ClusterNetwork.open(security);
         this.hosts = hosts;
@@ -103,6 +105,9 @@ public final class SessionCluster implements AutoCloseable {
 
     /** See {@link HealthCheck}. */
     public ClusterHealth health() {
+        if (isClosed || hasLoginEnded()) {
+            return ClusterHealth.without(HealthCheck.CLOSED);
+        }
         return NodeReports.ask(
                         network.transport(),
                         Stream.concat(hosts.stream(), members.stream())
@@ -234,6 +239,7 @@ public final class SessionCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        isClosed = true;
         network.close();
     }
 }

@@ -51,6 +51,7 @@ class ModuleDependencyTest {
             "org.flotilladb.spring..",
             "org.flotilladb.flyway..",
             "org.flotilladb.liquibase..",
+            "org.flotilladb.micrometer..",
             "org.flotilladb.quarkus..");
     private static final String SPRING = "org.springframework..";
     private static final String FLYWAY = "org.flywaydb..";
@@ -283,6 +284,9 @@ class ModuleDependencyTest {
                         List.of(
                                 "org.flotilladb",
                                 "org.flotilladb.driver",
+                                "org.flotilladb.driver.health",
+                                "org.flotilladb.driver.metrics",
+                                "io.micrometer..",
                                 SPRING,
                                 FLYWAY,
                                 LIQUIBASE,
