@@ -123,11 +123,16 @@ class ClusterTablesTest {
         assertEquals(
                 List.of(
                         "DATABASES SYSTEM TABLE",
+                        "INSTANCES SYSTEM TABLE",
                         "JOBS SYSTEM TABLE",
+                        "LOCKS SYSTEM TABLE",
                         "OPERATORS SYSTEM TABLE",
                         "PLACEMENT SYSTEM TABLE",
                         "REGIONS SYSTEM TABLE",
-                        "STORES SYSTEM TABLE"),
+                        "SESSIONS SYSTEM TABLE",
+                        "STATEMENTS SYSTEM TABLE",
+                        "STORES SYSTEM TABLE",
+                        "TABLES SYSTEM TABLE"),
                 listed);
         check(
                 session,

@@ -44,6 +44,7 @@ final class EmbeddedDatabase {
     /** Longer than a transaction repeats its commit and then asks for its outcome. */
     private static final long LAST_REQUESTS_NS = 60_000_000_000L;
 
+    private final String name;
     private final Path path;
     private final List<String> addresses;
     private final SystemClock clock = new SystemClock();
@@ -74,6 +75,7 @@ final class EmbeddedDatabase {
      * @param addresses the addresses of all Stores
      */
     EmbeddedDatabase(String name, Path path, List<String> addresses) {
+        this.name = name;
         this.path = path;
         this.addresses = addresses;
         this.scheduler = new ThreadScheduler(name, 1);
@@ -214,7 +216,10 @@ final class EmbeddedDatabase {
                 new ClusterInstances(client, null),
                 this::closeUnderUsers);
         stores.forEach((address, store) -> keep(MetricSources.add(new MetricSource(
-                address, () -> ProcessStatus.of(store), values -> MetricSource.surveyCluster(keySpace, values)))::run));
+                // The Stores of all databases in memory have the same addresses.
+                path == null ? name + "/" + address : address,
+                () -> ProcessStatus.of(store),
+                values -> MetricSource.surveyCluster(keySpace, values)))::run));
         return keySpace;
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.lang.management.ManagementFactory;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
@@ -56,6 +58,25 @@ class MonitoringTest {
                 Files.readString(Path.of(System.getProperty("flotilla.root"), "docs", "reference.md"))
                         .contains(table),
                 table);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"monitoring.md", "troubleshooting.md"})
+    void queriesOfPageRun(String name) throws Exception {
+        String page = Files.readString(Path.of(System.getProperty("flotilla.root"), "docs", name));
+        List<String> queries = Pattern.compile("(?ms)^SELECT .*?;")
+                .matcher(page)
+                .results()
+                .map(MatchResult::group)
+                .toList();
+        assertTrue(queries.size() > 5);
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:pages");
+                Statement sql = connection.createStatement()) {
+            sql.execute("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES 1");
+            for (String query : queries) {
+                assertTrue(sql.execute(query), query);
+            }
+        }
     }
 
     @Test
@@ -114,6 +135,10 @@ class MonitoringTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void slowStatementIsLoggedWithValuesOnlyIfAsked(boolean showsValues) throws Exception {
+        while (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext)) {
+            // Another test initializes the log.
+            Thread.onSpinWait();
+        }
         Logger log = (Logger) LoggerFactory.getLogger("org.flotilladb.slow");
         ListAppender<ILoggingEvent> events = new ListAppender<>();
         events.start();

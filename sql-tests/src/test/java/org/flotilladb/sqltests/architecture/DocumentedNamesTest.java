@@ -30,6 +30,9 @@ class DocumentedNamesTest {
             "Progress.State", // inherited
             "TimeoutStopSec", // systemd
             "currentValueFor", // a private field of H2
+            "missingNodes", // in the health of Spring Boot
+            "org.flotilladb.Statement", // an event of Java Flight Recorder
+            "tableScan", // in plans
             "terminationGracePeriodSeconds", // Kubernetes
             "scanCount"); // in the output of EXPLAIN ANALYZE
 
@@ -114,6 +117,7 @@ class DocumentedNamesTest {
         Matcher name = JAVA_NAME.matcher(code);
         return name.matches()
                 && !OTHER_NAMES.contains(name.group("name"))
+                && !read(ROOT.resolve("packaging/prometheus-alerts.yaml")).contains("alert: " + code + "\n")
                 && !(name.group("type") != null && typeExists(name))
                 && !codeUses(name.group("name"));
     }

@@ -83,7 +83,7 @@ class ActuatorTest {
             while (registry.get("flotilla.statements").tag("kind", "insert").functionCounter().count() == 0) {
                 assertFalse(Thread.interrupted());
             }
-            assertEquals(2, registry.get("flotilla.regions").gauges().size());
+            assertTrue(registry.get("flotilla.regions").gauges().stream().anyMatch(each -> each.getId().getTag("node").contains("second")));
         }
     }
 
