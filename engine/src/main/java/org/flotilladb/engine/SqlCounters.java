@@ -39,8 +39,7 @@ public final class SqlCounters {
         CONFLICT,
         LOCK_TIMEOUT,
         RETRY,
-        SLOW_STATEMENT,
-        LOCAL_QUERY;
+        SLOW_STATEMENT;
 
         private static final LongAdder[] COUNTS =
                 Stream.generate(LongAdder::new).limit(values().length).toArray(LongAdder[]::new);
@@ -68,6 +67,8 @@ public final class SqlCounters {
         /** For each kind the buckets, and then the total time. */
         private final long[][] durations = new long[StatementKind.values().length][BOUNDS_NS.length + 2];
 
+        private long localQueries;
+
         private CounterStripe(int index) {
             this.index = index;
         }
@@ -77,7 +78,8 @@ public final class SqlCounters {
         }
 
         /** Requires the monitor. */
-        public void add(StatementKind kind, long durationNs) {
+        public void add(StatementKind kind, long durationNs, boolean isLocalQuery) {
+            localQueries += isLocalQuery ? 1 : 0;
             int bucket = 0;
             while (bucket < BOUNDS_NS.length && durationNs > BOUNDS_NS[bucket]) {
                 bucket++;
@@ -92,6 +94,16 @@ public final class SqlCounters {
 
     public static CounterStripe nextStripe() {
         return STRIPES.get(Math.floorMod(TAKEN.getAndIncrement(), STRIPES.size()));
+    }
+
+    public static long localQueries() {
+        long sum = 0;
+        for (CounterStripe stripe : STRIPES) {
+            synchronized (stripe) {
+                sum += stripe.localQueries;
+            }
+        }
+        return sum;
     }
 
     public static Durations durations(StatementKind kind) {

@@ -172,7 +172,7 @@ public record FlotillaMetric(
             counter(PROCESS, "slow.statements", NONE, "Statements that have reached SLOW_STATEMENT_MS")
                     .of(key(SqlEvent.SLOW_STATEMENT)),
             counter(PROCESS, "local.queries", NONE, "Queries that needed no request")
-                    .of(key(SqlEvent.LOCAL_QUERY)),
+                    .of("local_queries"),
             gauge(SURVEY, "disk.available", BYTES, "Free space for the data directory")
                     .of("disk_available_bytes"),
             gauge(SURVEY, "disk.capacity", BYTES, "Size of its disk, or MAX_DISK_BYTES")
@@ -236,7 +236,6 @@ public record FlotillaMetric(
             case LOCK_TIMEOUT -> "lock_timeouts";
             case RETRY -> "retries";
             case SLOW_STATEMENT -> "slow_statements";
-            case LOCAL_QUERY -> "local_queries";
         };
     }
 
@@ -249,6 +248,7 @@ public record FlotillaMetric(
             values.put("statement_us_" + lower(kind), durations.totalNs() / 1000);
         }
         Stream.of(SqlEvent.values()).forEach(event -> values.put(key(event), event.total()));
+        values.put("local_queries", SqlCounters.localQueries());
         return values;
     }
 

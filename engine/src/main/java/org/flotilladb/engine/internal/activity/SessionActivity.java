@@ -160,11 +160,8 @@ public final class SessionActivity implements TransactionObserver {
 
     private void count(StatementUsage usage, long durationNs, @Nullable SQLException failure) {
         boolean isConflict = failure != null && countFailure(failure);
-        if (isLocal) {
-            SqlEvent.LOCAL_QUERY.count();
-        }
         synchronized (stripe) {
-            stripe.add(usage.key.kind(), durationNs);
+            stripe.add(usage.key.kind(), durationNs, isLocal);
             StatementUsage.Cell cell = usage.cell(stripe);
             cell.calls++;
             cell.totalNs += durationNs;

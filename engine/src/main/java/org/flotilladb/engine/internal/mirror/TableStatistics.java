@@ -91,9 +91,9 @@ public final class TableStatistics {
     }
 
     /** Called before each statement. Requests a refresh from time to time. */
-    public void used() {
-        if (isKeptUpToDate && System.nanoTime() - refreshAtNs > 0) {
-            refreshAtNs = System.nanoTime() + REFRESH_NS;
+    public void used(long nowNs) {
+        if (isKeptUpToDate && nowNs - refreshAtNs > 0) {
+            refreshAtNs = nowNs + REFRESH_NS;
             shouldRefresh = true;
             job.request(0);
         }

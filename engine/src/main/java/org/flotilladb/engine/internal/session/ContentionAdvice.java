@@ -18,8 +18,16 @@ final class ContentionAdvice {
 
     /** Returns an error with the same SQLState and code. */
     static SQLException with(SQLException e, SessionLocal session) {
+        try {
+            return advised(e, session);
+        } catch (DbException closed) {
+            return e;
+        }
+    }
+
+    private static SQLException advised(SQLException e, SessionLocal session) {
         KeySpaceException cause = Causes.find(e, KeySpaceException.class);
-        if (cause == null || (cause.key() == null && cause.otherTs() == 0) || session.isClosed()) {
+        if (cause == null || (cause.key() == null && cause.otherTs() == 0)) {
             return e;
         }
         FlotillaDatabase database = CatalogMirror.of(session).owner();

@@ -137,7 +137,7 @@ public final class FlotillaSession implements MovableSession {
         boolean isMeasured = false;
         SQLException failure = null;
         try {
-            StatementDescription statement = describe(sql, loop);
+            StatementDescription statement = describe(loop, beganNs);
             if (!onlyPrepares && connection.gate() != null && statement.mayHaveOtherEffects()) {
                 connection.gate().beforeOtherEffects();
             }
@@ -185,10 +185,10 @@ public final class FlotillaSession implements MovableSession {
                 : StatementAnalyzer.unparsed(h2Session(), sql);
     }
 
-    private StatementDescription describe(String sql, StatementLoop<?> loop) throws SQLException {
+    private StatementDescription describe(StatementLoop<?> loop, long nowNs) throws SQLException {
         checkOpen();
         connection.checkUser();
-        database.statistics().used();
+        database.statistics().used(nowNs);
         return loop.describe();
     }
 
@@ -218,7 +218,7 @@ public final class FlotillaSession implements MovableSession {
     public <T> Optional<T> executeTogether(String sql, int count, SqlWork<T> items) throws SQLException {
         // The present mirror may not know the table yet.
         StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, h2 -> null, true);
-        if (describe(sql, loop).kind() == Kind.INVALID) {
+        if (describe(loop, System.nanoTime()).kind() == Kind.INVALID) {
             loop.run();
         }
         if (loop.description().has(Trait.ONLY_INSERTS)) {
