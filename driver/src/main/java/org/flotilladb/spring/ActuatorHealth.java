@@ -33,10 +33,14 @@ import org.springframework.util.ReflectionUtils;
  */
 final class ActuatorHealth implements BeanPostProcessor {
     private static final String READINESS = "readiness";
+    private static final String GROUPS = "HealthEndpointGroups";
     private static final int MAX_WRAPPERS = 8;
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> inReadiness = ConcurrentHashMap.newKeySet();
+
+    /** False if the application defines the group, or does not use Flotilla. */
+    private volatile boolean ownsReadiness;
 
     ActuatorHealth(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -48,13 +52,25 @@ final class ActuatorHealth implements BeanPostProcessor {
         if (name.equals("dbHealthContributor")) {
             return replaced(bean, "db");
         }
-        Class<?> groups = name.equals("healthEndpointGroups") ? typeOf(bean, "HealthEndpointGroups") : null;
-        boolean addsGroup = groups != null
-                && !((Set<?>) call(bean, "getNames")).contains(READINESS)
-                && beans.getBean(Environment.class)
-                        .getProperty("management.endpoint.health.probes.enabled", Boolean.class, true)
-                && beans.getBeanProvider(DataSource.class).stream().anyMatch(ActuatorHealth::isOfFlotilla);
-        return addsGroup ? withReadiness(bean, groups) : bean;
+        if (name.equals("healthEndpointGroups") && typeOf(bean, GROUPS) != null) {
+            ownsReadiness = !((Set<?>) call(bean, "getNames")).contains(READINESS)
+                    && beans.getBean(Environment.class)
+                            .getProperty("management.endpoint.health.probes.enabled", Boolean.class, true)
+                    && beans.getBeanProvider(DataSource.class).stream().anyMatch(ActuatorHealth::isOfFlotilla);
+            return withReadiness(bean);
+        }
+        // Spring Boot 4 resets the members of a group that no property defines.
+        Class<?> probes = name.equals("availabilityProbesHealthEndpointGroupsPostProcessor")
+                ? typeOf(bean, GROUPS + "PostProcessor")
+                : null;
+        return probes == null
+                ? bean
+                : overriding(
+                        bean,
+                        probes,
+                        (method, arguments) -> method.getDeclaringClass() == probes
+                                ? withReadiness(ReflectionUtils.invokeMethod(method, bean, arguments))
+                                : null);
     }
 
     private Object replaced(Object contributor, String path) {
@@ -107,11 +123,17 @@ final class ActuatorHealth implements BeanPostProcessor {
     }
 
     /** The group is like one from the property {@code include=readinessState,db}. */
-    private Object withReadiness(Object groups, Class<?> type) {
-        Object primary = call(groups, "getPrimary");
+    private Object withReadiness(Object groups) {
+        if (!ownsReadiness) {
+            return groups;
+        }
+        Class<?> type = typeOf(groups, GROUPS);
+        Object present =
+                ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "get", String.class), groups, READINESS);
+        Object base = present != null ? present : call(groups, "getPrimary");
         Object readiness = overriding(
-                primary,
-                typeOf(primary, "HealthEndpointGroup"),
+                base,
+                typeOf(base, "HealthEndpointGroup"),
                 (method, arguments) -> method.getName().equals("isMember") ? inReadiness.contains(arguments[0]) : null);
         Set<Object> names = new LinkedHashSet<>((Set<?>) call(groups, "getNames"));
         names.add(READINESS);
