@@ -26,6 +26,7 @@
     <module>engine</module>
     <module>driver</module>
     <module>server</module>
+    <module>console</module>
     <module>cli</module>
     <module>bundle</module>
     <module>sql-tests</module>
@@ -53,6 +54,9 @@
     <jline.version>4.5.0</jline.version>
     <fastcsv.version>4.1.0</fastcsv.version>
     <jackson.version>2.22.4</jackson.version>
+    <uplot.version>1.6.30</uplot.version>
+    <codemirror.version>5.65.20</codemirror.version>
+    <selenium.version>4.53.0</selenium.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <derby.version>10.16.1.1</derby.version>
@@ -82,7 +86,7 @@
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
     <test.argLine>${test.verification} -Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,prometheus,sessions</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>false</spotless.check.skip>
   </properties>
@@ -97,6 +101,7 @@
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-driver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
@@ -109,6 +114,9 @@
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
       <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>${uplot.version}</version></dependency>
+      <dependency><groupId>org.webjars.npm</groupId><artifactId>codemirror</artifactId><version>${codemirror.version}</version></dependency>
+      <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>${selenium.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.apache.derby</groupId><artifactId>derby</artifactId><version>${derby.version}</version></dependency>

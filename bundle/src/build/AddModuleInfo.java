@@ -25,6 +25,9 @@ final class AddModuleInfo {
     private static final List<String> OPTIONAL = List.of(
             "com.h2database", "java.desktop", "java.instrument", "jdk.jfr", "io.smallrye.config");
 
+    private static final List<String> FOR_CONSOLE =
+            List.of("org/flotilladb/driver/health", "org/flotilladb/engine", "org/flotilladb/server/node/http");
+
     public static void main(String[] arguments) throws IOException {
         try (FileSystem jar = FileSystems.newFileSystem(Path.of(arguments[0]))) {
             Path descriptor = Files.write(jar.getPath("module-info.class"), descriptor(jar));
@@ -47,9 +50,12 @@ final class AddModuleInfo {
             module.visitPackage(name);
             if (name.equals("org/flotilladb") || name.startsWith("org/flotilladb/raft")) {
                 module.visitExport(name, 0);
+            } else if (FOR_CONSOLE.contains(name)) {
+                module.visitExport(name, 0, "org.flotilladb.console");
             }
         }
         module.visitUse("org/flotilladb/driver/EmbeddedNodeProvider");
+        module.visitUse("org/flotilladb/server/node/http/ConsoleProvider");
         for (String service : List.of("java.sql.Driver", "org.flotilladb.driver.EmbeddedNodeProvider")) {
             String provider = Files.readString(jar.getPath("META-INF/services", service)).strip();
             module.visitProvide(service.replace('.', '/'), provider.replace('.', '/'));

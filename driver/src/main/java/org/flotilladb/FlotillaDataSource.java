@@ -160,6 +160,11 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("HTTP", address);
     }
 
+    /** Sets whether the node of a {@code node:} URL serves the console at its HTTP address. It needs {@code flotilla-console}. */
+    public void setConsole(boolean serves) {
+        set("CONSOLE", Boolean.toString(serves));
+    }
+
     /** Sets the location of the node of a {@code node:} URL, {@code zone=NAME,host=NAME}. */
     public void setLabel(String labels) {
         set("LABEL", labels);

@@ -182,6 +182,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                 number(UrlSetting.EXPECT),
                 flag(UrlSetting.EPHEMERAL),
                 text(UrlSetting.HTTP),
+                flag(UrlSetting.CONSOLE),
                 flag(UrlSetting.SERVE_SESSIONS));
     }
 

@@ -25,6 +25,7 @@ import java.util.List;
  * @param expected the least number of instances that found a cluster by discovery
  * @param ephemeral whether the directory does not outlive the process
  * @param http the address for probes; empty: none
+ * @param console whether that address also serves the console
  * @param servesSessions whether the node runs sessions for clients
  */
 public record NodeConfig(
@@ -46,4 +47,5 @@ public record NodeConfig(
         long expected,
         boolean ephemeral,
         String http,
+        boolean console,
         boolean servesSessions) {}

@@ -105,6 +105,7 @@ enum UrlSetting {
             "FALSE",
             "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
     HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers `/live`, `/ready` and `/metrics`, host:port"),
+    CONSOLE(Scope.NODE, Type.FLAG, "FALSE", "The node also serves the [console](console.md) at the address of HTTP"),
     REPLACE_LOST(
             Scope.NODE,
             Type.FLAG,

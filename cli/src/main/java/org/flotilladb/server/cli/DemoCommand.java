@@ -1,6 +1,7 @@
 package org.flotilladb.server.cli;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -8,6 +9,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import org.flotilladb.console.ConsoleServer;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
@@ -73,6 +75,14 @@ final class DemoCommand implements Callable<Integer> {
                         "Loaded customers, products, orders and order_lines in %.1f s.",
                         (System.nanoTime() - startNs) / 1e9));
             }
+            return runShell(connection, url);
+        }
+    }
+
+    private static int runShell(Connection connection, String url) throws IOException, SQLException {
+        try (ConsoleServer console = new ConsoleServer(
+                new InetSocketAddress("127.0.0.1", 0), (database, login) -> DriverManager.getConnection(url, login))) {
+            System.err.println("Console: " + console.address());
             if (TerminalDetection.isInteractive()) {
                 System.err.println(
                         "For example:\n  SELECT city, COUNT(*) AS people FROM customers GROUP BY city ORDER BY"

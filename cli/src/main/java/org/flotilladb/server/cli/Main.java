@@ -34,6 +34,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             DemoCommand.class,
             ServerCommand.class,
             ShellCommand.class,
+            ConsoleCommand.class,
             ImportCommand.class,
             ExportCommand.class,
             StatusCommand.class,

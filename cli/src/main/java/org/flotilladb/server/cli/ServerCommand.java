@@ -117,6 +117,11 @@ final class ServerCommand implements Callable<Integer> {
     private String http;
 
     @Option(
+            names = "--console",
+            description = "Also serve the console at --http. An address that other machines can reach needs --certs.")
+    private boolean console;
+
+    @Option(
             names = "--replace-lost",
             description =
                     "If the directory is empty but the cluster knows this node, the directory is lost: replace the"
@@ -219,6 +224,7 @@ final class ServerCommand implements Callable<Integer> {
                 .withDiscovery(discovery())
                 .withEphemeral(ephemeral)
                 .withHttp(http == null ? "" : http)
+                .withConsole(console)
                 .withLabels(labels)
                 .withSessions(
                         SessionLimits.DEFAULT.withMaxSessions(maxSessions).withIdleTransactionMs(idleTransactionMs))

@@ -23,6 +23,7 @@ class MainTest {
                 "demo",
                 "server",
                 "shell",
+                "console",
                 "status",
                 "cluster",
                 "cluster drain",

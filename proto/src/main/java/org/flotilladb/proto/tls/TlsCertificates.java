@@ -1,6 +1,7 @@
 package org.flotilladb.proto.tls;
 
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +68,11 @@ public final class TlsCertificates {
     /** The handler of an accepted connection. The client may have a certificate. */
     public SslHandler server(ByteBufAllocator allocator) {
         return current().server().newHandler(allocator);
+    }
+
+    /** The present certificate of a node, for a server of the JDK. */
+    public SSLContext serverContext() {
+        return ((JdkSslContext) current().server()).context();
     }
 
     /** The warning for the 30 days before a certificate expires, and afterwards; else null. */

@@ -50,6 +50,7 @@ final class ApplicationNode implements EmbeddedNode {
                 .withDiscovery(new DiscoverySettings(config.discover(), config.expected(), config.startTimeoutMs()))
                 .withEphemeral(config.ephemeral())
                 .withHttp(config.http())
+                .withConsole(config.console())
                 .withSessions(config.servesSessions() ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
                 .withLostReplaced(config.replaceLost())
                 .withRole(config.witness() ? StoreRole.WITNESS : StoreRole.APPLICATION)
@@ -84,6 +85,7 @@ final class ApplicationNode implements EmbeddedNode {
     static String inSettings(String message) {
         return OPTION.matcher(message.replace("--label ", "LABEL=")
                         .replace("--replace-lost", "REPLACE_LOST=TRUE")
+                        .replace("--console", "CONSOLE=TRUE")
                         .replace("--witness", "WITNESS=TRUE"))
                 .replaceAll(option -> option.group(1).toUpperCase(java.util.Locale.ROOT));
     }

@@ -33,6 +33,7 @@ import org.flotilladb.server.node.session.SessionLimits;
  * @param discovery how the node finds the others without a list; it may also find {@code listen} and {@code advertise}
  * @param ephemeral whether the directory does not outlive the process
  * @param http the address for probes, {@code HOST:PORT}; empty: none
+ * @param console whether that address also serves the console
  * @param sessions what the sessions of clients may take
  */
 public record NodeOptions(
@@ -52,6 +53,7 @@ public record NodeOptions(
         DiscoverySettings discovery,
         boolean ephemeral,
         String http,
+        boolean console,
         SessionLimits sessions) {
     private static final long JOIN_TIMEOUT_MS = 30_000;
 
@@ -77,6 +79,7 @@ public record NodeOptions(
                 DiscoverySettings.NONE,
                 false,
                 "",
+                false,
                 SessionLimits.DEFAULT);
     }
 
@@ -94,6 +97,10 @@ public record NodeOptions(
 
     public NodeOptions withHttp(String address) {
         return with(copy -> copy.http = address);
+    }
+
+    public NodeOptions withConsole(boolean served) {
+        return with(copy -> copy.console = served);
     }
 
     public NodeOptions withSessions(SessionLimits limits) {
@@ -173,6 +180,7 @@ public record NodeOptions(
         private DiscoverySettings discovery;
         private boolean ephemeral;
         private String http;
+        private boolean console;
         private SessionLimits sessions;
 
         Copy(NodeOptions options) {
@@ -192,6 +200,7 @@ public record NodeOptions(
             discovery = options.discovery;
             ephemeral = options.ephemeral;
             http = options.http;
+            console = options.console;
             sessions = options.sessions;
         }
 
@@ -213,6 +222,7 @@ public record NodeOptions(
                     discovery,
                     ephemeral,
                     http,
+                    console,
                     sessions);
         }
     }

@@ -168,7 +168,8 @@ public final class ServerNode implements AutoCloseable {
         boolean started = false;
         try {
             probes = keep(new NodeProbes());
-            serveHttp(wanted.http());
+            NodeConsole console = wanted.console() ? keep(new NodeConsole(wanted, security)) : null;
+            serveHttp(wanted.http(), console, notice);
             directory = keep(DataDirectory.open(path));
             keep(this::clearIfLeft);
             threads = keep(new NettyThreads("flotilla-net", limits.networkThreads()));
@@ -299,6 +300,10 @@ public final class ServerNode implements AutoCloseable {
             keep(MetricSources.add(MetricSource.PROCESS)::run);
             probes.started(store, departure, forChecks, metrics);
             keep(new NodeBackups(this, own, peers));
+            if (console != null) {
+                // Kept again, so that its connections close while the node still serves them.
+                keep(console).nodeStarted(own, sessions.serves());
+            }
             started = true;
         } catch (BindException e) {
             throw cannotListen(wanted.listen(), e);
@@ -311,9 +316,12 @@ public final class ServerNode implements AutoCloseable {
         }
     }
 
-    private void serveHttp(String address) {
+    private void serveHttp(String address, NodeConsole console, Consumer<String> notice) {
         try {
-            if (!address.isEmpty()) {
+            if (console != null) {
+                HttpPort port = keep(console.listen(probes.pages()));
+                notice.accept("Console: " + console.address(port));
+            } else if (!address.isEmpty()) {
                 keep(new HttpPort(ListenAddress.socket("--http", address), probes.pages()));
             }
         } catch (IOException e) {

@@ -46,6 +46,7 @@ class ModuleDependencyTest {
     private static final String TESTKIT = "org.flotilladb.testkit..";
     private static final String ENGINE = "org.flotilladb.engine..";
     private static final String SERVER = "org.flotilladb.server.node..";
+    private static final String CONSOLE = "org.flotilladb.console..";
     private static final String CLI = "org.flotilladb.server.cli..";
     private static final List<String> INTEGRATIONS = List.of(
             "org.flotilladb.spring..",
@@ -244,6 +245,7 @@ class ModuleDependencyTest {
                 "engine",
                 "driver",
                 "server",
+                "console",
                 "cli",
                 "bundle",
                 "sql-tests")) {
@@ -309,10 +311,20 @@ class ModuleDependencyTest {
                                 "org.h2.value",
                                 "com.sun.net.httpserver",
                                 "com.sun.management..")),
+                // These packages have the same names and types in the one jar.
+                new Module(
+                        "console",
+                        List.of(CONSOLE),
+                        List.of(
+                                "org.flotilladb.server.node.http",
+                                "org.flotilladb.driver.health",
+                                "org.flotilladb.engine",
+                                "com.sun.net.httpserver")),
                 new Module(
                         "cli",
                         List.of(CLI),
                         List.of(
+                                CONSOLE,
                                 FILES,
                                 SERVER,
                                 "org.flotilladb.driver..",

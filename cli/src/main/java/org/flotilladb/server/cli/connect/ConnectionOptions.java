@@ -221,7 +221,8 @@ public final class ConnectionOptions {
         return DriverManager.getConnection(url, login());
     }
 
-    private Connection open(String url, Properties properties) throws SQLException {
+    /** The options of the command replace these properties. */
+    public Connection open(String url, Properties properties) throws SQLException {
         properties.putAll(login());
         Driver chosen = driver();
         if (chosen == null) {

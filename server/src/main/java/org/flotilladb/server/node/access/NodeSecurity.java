@@ -94,6 +94,11 @@ public final class NodeSecurity {
         return certificates == null ? ServerSecurity.NONE : new ServerSecurity(certificates, authenticator);
     }
 
+    /** Null without certificates. */
+    public TlsCertificates certificates() {
+        return certificates;
+    }
+
     /** The password of the initial administrator; null if none was given. */
     public String initialPassword() {
         return initialPassword;

@@ -1,7 +1,10 @@
 package org.flotilladb.server.node.http;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -14,9 +17,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
+import org.jspecify.annotations.Nullable;
 
-/** Serves pages of plain text. It has neither encryption nor a login, so a page must not show data. Safe for use by many threads. */
+/** Serves pages of plain text, and the console. The pages have no login, so they must not show data. Safe for use by many threads. */
 public final class HttpPort implements AutoCloseable {
     private static final int THREADS = 4;
     private static final int MAX_WAITING = 256;
@@ -29,6 +34,7 @@ public final class HttpPort implements AutoCloseable {
     public record Page(int status, String text) {}
 
     private final Map<String, Supplier<CompletableFuture<Page>>> pages;
+    private final @Nullable HttpHandler console;
     private final HttpServer server;
     private final ThreadScheduler timer = new ThreadScheduler("flotilla-http-timer", 1);
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -37,13 +43,38 @@ public final class HttpPort implements AutoCloseable {
     /** @param pages by their paths; they must not block, so that a slow page does not delay the others */
     public HttpPort(InetSocketAddress address, Map<String, Supplier<CompletableFuture<Page>>> pages)
             throws IOException {
+        this(address, pages, null, null);
+    }
+
+    /**
+     * @param console receives the requests for all other paths. It must not block either, and may respond on another thread
+     * @param tls returns the certificate for a new connection; null: no encryption
+     */
+    public HttpPort(
+            InetSocketAddress address,
+            Map<String, Supplier<CompletableFuture<Page>>> pages,
+            @Nullable HttpHandler console,
+            @Nullable Supplier<SSLContext> tls)
+            throws IOException {
         this.pages = new TreeMap<>(pages);
+        this.console = console;
         threads.allowCoreThreadTimeOut(true);
-        server = HttpServer.create(address, 0);
+        server = tls == null ? HttpServer.create(address, 0) : encrypted(address, tls);
         server.setExecutor(this::runWithLimit);
         server.createContext("/", this::handle);
         // The thread of the server is a daemon only if the thread that starts it is one.
         CompletableFuture.runAsync(server::start, threads).join();
+    }
+
+    private static HttpServer encrypted(InetSocketAddress address, Supplier<SSLContext> tls) throws IOException {
+        HttpsServer server = HttpsServer.create(address, 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(new RenewableContext(tls)));
+        return server;
+    }
+
+    /** The port that the system has chosen, if the address had port 0. */
+    public int port() {
+        return server.getAddress().getPort();
     }
 
     private static Thread daemon(Runnable task) {
@@ -61,10 +92,12 @@ public final class HttpPort implements AutoCloseable {
         });
     }
 
-    private void handle(HttpExchange exchange) {
+    private void handle(HttpExchange exchange) throws IOException {
         Supplier<CompletableFuture<Page>> page =
                 pages.get(exchange.getRequestURI().getPath());
-        if (page == null) {
+        if (page == null && console != null) {
+            console.handle(exchange);
+        } else if (page == null) {
             send(
                     exchange,
                     new Page(404, "There is no such page: ask for " + String.join(" or ", pages.keySet()) + "."));

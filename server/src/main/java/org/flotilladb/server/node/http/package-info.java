@@ -1,4 +1,4 @@
-/** The HTTP port of a node, for probes. Depends on no other package of the server. */
+/** The HTTP port of a node, for probes and the console. Depends on no other package of the server. */
 @NullMarked
 package org.flotilladb.server.node.http;
 

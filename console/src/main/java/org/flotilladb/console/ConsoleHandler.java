@@ -1,0 +1,172 @@
+package org.flotilladb.console;
+
+import com.sun.net.httpserver.HttpExchange;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.flotilladb.server.node.http.ConsoleProvider;
+
+/**
+ * Checks and dispatches the requests of the page. It reads a request on the thread of the port, which limits the time for that, and responds
+ * on its own threads. Safe for use by many threads.
+ */
+final class ConsoleHandler implements ConsoleProvider.Pages {
+    static final int MAX_REQUEST_BYTES = 1 << 20;
+    private static final int MAX_FIELDS = 8;
+    private static final int MAX_WAITING = 32;
+
+    private final RequestGuard guard;
+    private final ConsoleLogins logins;
+    private final boolean asksDatabase;
+
+    // Separate threads, so that requests without a login cannot delay those with one, and long queries cannot delay
+    // their cancellation.
+    private final ExecutorService fileThreads = threads(4);
+    private final ExecutorService loginThreads = threads(2);
+    private final ExecutorService editorThreads = threads(16);
+    private final ExecutorService monitorThreads = threads(16);
+
+    ConsoleHandler(RequestGuard guard, ConsoleLogins logins, boolean asksDatabase) {
+        this.guard = guard;
+        this.logins = logins;
+        this.asksDatabase = asksDatabase;
+    }
+
+    private static ExecutorService threads(int count) {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                count, count, 1, TimeUnit.MINUTES, new ArrayBlockingQueue<>(MAX_WAITING), ConsoleLogins::daemon);
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
+    }
+
+    @Override
+    public String address(int port) {
+        return guard.address(port);
+    }
+
+    @Override
+    public void handle(HttpExchange exchange) throws IOException {
+        try {
+            guard.checkSite(exchange);
+            String path = exchange.getRequestURI().getPath();
+            if (path.startsWith("/api/")) {
+                requireMethod(exchange, "POST");
+                guard.checkToken(exchange);
+                dispatch(exchange, path.substring("/api/".length()), form(exchange));
+            } else {
+                requireMethod(exchange, "GET", "HEAD");
+                respond(exchange, fileThreads, () -> PageFiles.find(path));
+            }
+        } catch (RefusedRequest e) {
+            ConsoleResponse.of(e).send(exchange);
+        }
+    }
+
+    private void dispatch(HttpExchange exchange, String call, UnaryOperator<String> field) {
+        if (call.equals("site")) {
+            respond(exchange, fileThreads, () -> ConsoleResponse.json(200, Map.of("asksDatabase", asksDatabase)));
+        } else if (call.equals("login")) {
+            respond(exchange, loginThreads, () -> {
+                String database = asksDatabase ? field.apply("database") : "";
+                return ConsoleResponse.json(
+                        200,
+                        logins.logIn(database, field.apply("user"), field.apply("password"))
+                                .describe());
+            });
+        } else {
+            ConsoleLogin login = logins.find(RequestGuard.header(exchange, "Flotilla-Login"));
+            respond(
+                    exchange,
+                    call.equals("run") ? editorThreads : monitorThreads,
+                    () -> ConsoleResponse.json(200, answer(login, call, field)));
+        }
+    }
+
+    private Object answer(ConsoleLogin login, String call, UnaryOperator<String> field) throws SQLException {
+        String tab = field.apply("tab");
+        switch (call) {
+            case "health" -> {
+                return login.monitor().health();
+            }
+            case "query" -> {
+                return login.monitor().query(field.apply("name"), field.apply("argument"));
+            }
+            case "run" -> {
+                return login.editor(tab)
+                        .run(field.apply("sql"), field.apply("inTransaction").equals("true"));
+            }
+            case "cancel" -> login.cancelEditor(tab);
+            case "leave" -> login.closeEditor(tab);
+            case "logout" -> logins.logOut(login);
+            default -> throw new RefusedRequest(404, "The console has no such call: load the page again.");
+        }
+        return Map.of();
+    }
+
+    private static void requireMethod(HttpExchange exchange, String... methods) {
+        if (!List.of(methods).contains(exchange.getRequestMethod())) {
+            exchange.getResponseHeaders().set("Allow", String.join(", ", methods));
+            throw new RefusedRequest(405, "Use " + methods[0] + ".");
+        }
+    }
+
+    /** Returns the fields by their names. A missing one is empty. */
+    private static UnaryOperator<String> form(HttpExchange exchange) throws IOException {
+        byte[] body = exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
+        if (body.length > MAX_REQUEST_BYTES) {
+            throw new RefusedRequest(413, "The request is larger than 1 MiB: run long scripts with ./flotilla shell.");
+        }
+        Map<String, String> fields = new HashMap<>();
+        try {
+            for (String field : new String(body, StandardCharsets.UTF_8).split("&", MAX_FIELDS)) {
+                String[] parts = field.split("=", 2);
+                fields.put(parts[0], parts.length == 1 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8));
+            }
+        } catch (IllegalArgumentException e) {
+            throw new RefusedRequest(400, "The request is malformed: send its fields URL-encoded.");
+        }
+        return name -> fields.getOrDefault(name, "");
+    }
+
+    private static void respond(HttpExchange exchange, ExecutorService threads, Callable<ConsoleResponse> work) {
+        try {
+            threads.execute(() -> {
+                try (exchange) {
+                    outcome(work).send(exchange);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            throw new RefusedRequest(503, "The console has too many requests: try again in a moment.");
+        }
+    }
+
+    private static ConsoleResponse outcome(Callable<ConsoleResponse> work) {
+        try {
+            return work.call();
+        } catch (RefusedRequest e) {
+            return ConsoleResponse.of(e);
+        } catch (SQLException e) {
+            return ConsoleResponse.json(422, ResultReader.failure(e));
+        } catch (Exception e) {
+            return ConsoleResponse.of(new RefusedRequest(500, "The console has failed: " + e));
+        }
+    }
+
+    @Override
+    public void close() {
+        // No interrupt: a thread may be running the loop of an embedded Store.
+        List.of(fileThreads, loginThreads, editorThreads, monitorThreads).forEach(ExecutorService::shutdown);
+        logins.close();
+    }
+}

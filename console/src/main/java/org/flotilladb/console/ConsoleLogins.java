@@ -1,0 +1,108 @@
+package org.flotilladb.console;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.flotilladb.server.node.http.ConsoleProvider;
+
+/** The logins of a console. It limits their number and closes idle ones. Safe for use by many threads. */
+final class ConsoleLogins implements AutoCloseable {
+    static final int MAX_LOGINS = 16;
+    static final long IDLE_LOGIN_NS = TimeUnit.MINUTES.toNanos(30);
+    private static final long SWEEP_SECONDS = 30;
+
+    private final ConsoleProvider.Connector connector;
+    private final List<ConsoleLogin> logins = new CopyOnWriteArrayList<>();
+    private final ScheduledExecutorService sweeper = Executors.newSingleThreadScheduledExecutor(ConsoleLogins::daemon);
+
+    ConsoleLogins(ConsoleProvider.Connector connector) {
+        this.connector = connector;
+        var unused = sweeper.scheduleWithFixedDelay(
+                () -> closeIdle(System.nanoTime()), SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+    }
+
+    static Thread daemon(Runnable task) {
+        Thread thread = new Thread(task, "flotilla-console");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Pages without user and password share a login. So a new page needs no connection, which a cluster without a majority refuses. */
+    ConsoleLogin logIn(String database, String user, String password) throws SQLException {
+        // The name becomes part of a URL, in which a setting such as INIT could follow it.
+        if (!database.matches("[\\p{L}\\p{N}_.-]{0,256}")) {
+            throw new RefusedRequest(
+                    400, "The name of the database may contain only letters, digits, '_', '.' and '-'.");
+        }
+        boolean isShared = user.isEmpty() && password.isEmpty();
+        for (ConsoleLogin login : logins) {
+            if (isShared && login.isShared && login.database.equals(database)) {
+                return login;
+            }
+        }
+        ConsoleLogin login = new ConsoleLogin(database, isShared, () -> {
+            Properties properties = new Properties();
+            if (!isShared) {
+                properties.setProperty("user", user);
+                properties.setProperty("password", password);
+            }
+            return connector.connect(database, properties);
+        });
+        logins.add(login);
+        if (sweeper.isShutdown()) {
+            remove(login);
+        } else if (logins.size() > MAX_LOGINS) {
+            long nowNs = System.nanoTime();
+            logins.stream()
+                    .max(Comparator.comparingLong(each -> nowNs - each.usedNs))
+                    .ifPresent(this::remove);
+        }
+        return login;
+    }
+
+    ConsoleLogin find(String key) {
+        byte[] sent = key.getBytes(StandardCharsets.UTF_8);
+        for (ConsoleLogin login : logins) {
+            if (MessageDigest.isEqual(login.key.getBytes(StandardCharsets.UTF_8), sent)) {
+                login.usedNs = System.nanoTime();
+                return login;
+            }
+        }
+        throw new RefusedRequest(401, "The login has ended: log in again.");
+    }
+
+    /** Other pages may still use a shared login. */
+    void logOut(ConsoleLogin login) {
+        if (!login.isShared) {
+            remove(login);
+        }
+    }
+
+    void closeIdle(long nowNs) {
+        for (ConsoleLogin login : logins) {
+            boolean hasEditors = login.closeIdleEditors(nowNs);
+            if (!hasEditors && nowNs - login.usedNs > IDLE_LOGIN_NS) {
+                logOut(login);
+            }
+        }
+    }
+
+    private void remove(ConsoleLogin login) {
+        if (logins.remove(login)) {
+            login.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        sweeper.shutdown();
+        logins.forEach(this::remove);
+    }
+}

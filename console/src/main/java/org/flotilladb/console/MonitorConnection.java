@@ -1,0 +1,147 @@
+package org.flotilladb.console;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.flotilladb.driver.health.ClusterHealth;
+import org.flotilladb.driver.health.HealthCheck;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the fixed queries of the views, one at a time, and the health check beside them. Safe for use by many threads. */
+final class MonitorConnection implements AutoCloseable {
+    private static final int MAX_ROWS = 20_000;
+    private static final int TIMEOUT_SECONDS = 8;
+
+    private static final Map<String, String> QUERIES = Map.ofEntries(
+            Map.entry("instances", "SELECT * FROM FLOTILLA.INSTANCES"),
+            Map.entry("stores", "SELECT * FROM FLOTILLA.STORES ORDER BY ADDRESS"),
+            Map.entry("regions", "SELECT * FROM FLOTILLA.REGIONS"),
+            Map.entry(
+                    "replication",
+                    "SELECT COUNT(*) AS REGIONS, COUNT(LEADER_STORE) AS LED,"
+                            + " COUNT(CASE WHEN DOWN_PEERS <> '' THEN 1 END) AS DEGRADED FROM FLOTILLA.REGIONS"),
+            Map.entry("tables", "SELECT * FROM FLOTILLA.TABLES"),
+            Map.entry("regionsOfTable", "SELECT REGION_ID FROM FLOTILLA_REGIONS(?)"),
+            Map.entry("sessions", "SELECT * FROM FLOTILLA.SESSIONS WHERE IS_CURRENT IS NOT TRUE ORDER BY SESSION_ID"),
+            Map.entry(
+                    "locks",
+                    "SELECT * FROM FLOTILLA.LOCKS ORDER BY CARDINALITY(WAITERS) DESC NULLS LAST FETCH FIRST 200 ROWS ONLY"),
+            Map.entry(
+                    "statements", "SELECT * FROM FLOTILLA.STATEMENTS ORDER BY TOTAL_MS DESC FETCH FIRST 200 ROWS ONLY"),
+            Map.entry("jobs", "SELECT * FROM FLOTILLA.JOBS ORDER BY STARTED DESC FETCH FIRST 200 ROWS ONLY"),
+            Map.entry("backups", "SELECT * FROM FLOTILLA_BACKUP_STATUS()"),
+            Map.entry(
+                    "columns",
+                    "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, DATA_TYPE FROM INFORMATION_SCHEMA.COLUMNS"
+                            + " WHERE UPPER(TABLE_SCHEMA) NOT IN ('INFORMATION_SCHEMA', 'PG_CATALOG')"
+                            + " ORDER BY TABLE_SCHEMA, TABLE_NAME, ORDINAL_POSITION"),
+            Map.entry("cancel", "SELECT FLOTILLA_CANCEL(?) AS FOUND"),
+            Map.entry("terminate", "SELECT FLOTILLA_TERMINATE(?) AS FOUND"),
+            Map.entry("cancelJob", "SELECT FLOTILLA_CANCEL_JOB(?) AS FOUND"));
+
+    final String database;
+    final String user;
+
+    private final ConnectionSource source;
+    private final Semaphore turn = new Semaphore(1, true);
+    private volatile Connection connection;
+
+    /** Null for the driver of another database. */
+    private volatile @Nullable HealthCheck health;
+
+    private volatile boolean closed;
+
+    MonitorConnection(ConnectionSource source) throws SQLException {
+        this.source = source;
+        connection = source.open();
+        try {
+            health = healthOf(connection);
+            database = Objects.requireNonNullElse(connection.getCatalog(), "");
+            user = Objects.requireNonNullElse(connection.getMetaData().getUserName(), "");
+        } catch (SQLException e) {
+            ConnectionSource.discard(connection);
+            throw e;
+        }
+    }
+
+    private static @Nullable HealthCheck healthOf(Connection connection) throws SQLException {
+        return connection.isWrapperFor(HealthCheck.class) ? connection.unwrap(HealthCheck.class) : null;
+    }
+
+    /** Answers also while queries wait for a majority. */
+    Map<String, Object> health() {
+        HealthCheck check = health;
+        if (check == null) {
+            return Map.of("problem", "", "nodes", List.of(), "missing", Map.of());
+        }
+        ClusterHealth found = check.check();
+        return Map.of("problem", found.problem(), "nodes", found.nodes(), "missing", found.missing());
+    }
+
+    Map<String, Object> query(String name, String argument) throws SQLException {
+        String sql = QUERIES.get(name);
+        if (sql == null) {
+            throw new RefusedRequest(404, "The console has no such query: load the page again.");
+        }
+        awaitTurn();
+        try {
+            return run(sql, argument);
+        } catch (SQLException e) {
+            if (closed || !ConnectionSource.isLost(connection, e)) {
+                throw e;
+            }
+            reconnect();
+            return run(sql, argument);
+        } finally {
+            turn.release();
+        }
+    }
+
+    private void awaitTurn() {
+        try {
+            if (turn.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new RefusedRequest(503, "The database does not answer queries: see the overview.");
+    }
+
+    private void reconnect() throws SQLException {
+        Connection lost = connection;
+        connection = source.open();
+        health = healthOf(connection);
+        ConnectionSource.discard(lost);
+        if (closed) {
+            close();
+        }
+    }
+
+    private Map<String, Object> run(String sql, String argument) throws SQLException {
+        // With AUTOCOMMIT=FALSE in the URL, the views would keep a transaction open.
+        connection.setAutoCommit(true);
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            statement.setQueryTimeout(TIMEOUT_SECONDS);
+            statement.setMaxRows(MAX_ROWS + 1);
+            if (sql.contains("?")) {
+                statement.setString(1, argument);
+            }
+            try (ResultSet rows = statement.executeQuery()) {
+                return new ResultReader(MAX_ROWS).read(rows);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        ConnectionSource.discard(connection);
+    }
+}

@@ -1,0 +1,98 @@
+package org.flotilladb.console;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsExchange;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+
+/** Keeps other web sites and other users of the machine away from the console. Immutable. */
+final class RequestGuard {
+    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final int SECRET_BYTES = 16;
+
+    private final String host;
+    private final boolean isEncrypted;
+    private final String token = newSecret();
+
+    RequestGuard(String host, boolean isEncrypted) {
+        this.host = host;
+        this.isEncrypted = isEncrypted;
+    }
+
+    static String newSecret() {
+        byte[] secret = new byte[SECRET_BYTES];
+        RANDOM.nextBytes(secret);
+        return HexFormat.of().formatHex(secret);
+    }
+
+    /** A browser does not send the fragment, so the token appears in no request line and no referrer. */
+    String address(int port) {
+        return scheme() + host + ":" + port + (isEncrypted ? "/" : "/#token=" + token);
+    }
+
+    private String scheme() {
+        return isEncrypted ? "https://" : "http://";
+    }
+
+    /** Refuses a site whose name resolves to this machine, and a page of another site. Any port is valid, because tunnels change it. */
+    void checkSite(HttpExchange exchange) {
+        String authority = header(exchange, "Host").toLowerCase(Locale.ROOT);
+        String name = authority.replaceFirst(":\\d+$", "");
+        if (exchange instanceof HttpsExchange tls ? !isInCertificate(tls, name) : !isLoopback(name)) {
+            throw new RefusedRequest(
+                    403,
+                    "The console does not answer to this host name: use "
+                            + (isEncrypted ? "a name in the certificate of the node." : host + "."));
+        }
+        String origin = header(exchange, "Origin");
+        if (!origin.isEmpty() && !origin.equalsIgnoreCase(scheme() + authority)) {
+            throw new RefusedRequest(403, "The console answers only its own page: open its address.");
+        }
+    }
+
+    private boolean isLoopback(String name) {
+        return name.equalsIgnoreCase(host) || name.matches("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
+    }
+
+    private static boolean isInCertificate(HttpsExchange exchange, String name) {
+        X509Certificate own = (X509Certificate) exchange.getSSLSession().getLocalCertificates()[0];
+        List<String> forms = List.of(name.startsWith("[") ? expanded(name) : name, name.replaceFirst("^[^.]+", "*"));
+        try {
+            Collection<List<?>> names = own.getSubjectAlternativeNames();
+            return names != null
+                    && names.stream()
+                            .anyMatch(each ->
+                                    forms.contains(String.valueOf(each.get(1)).toLowerCase(Locale.ROOT)));
+        } catch (CertificateParsingException e) {
+            return false;
+        }
+    }
+
+    /** A browser abbreviates an IPv6 address, and the JDK lists all eight groups for a certificate. */
+    private static String expanded(String literal) {
+        String address =
+                literal.replaceAll("[\\[\\]]", "").replaceFirst("^:", "0:").replaceFirst(":$", ":0");
+        int zeros = 9 - address.split(":", -1).length;
+        return address.replace("::", ":" + "0:".repeat(Math.max(0, zeros)));
+    }
+
+    void checkToken(HttpExchange exchange) {
+        byte[] sent = header(exchange, "Authorization").getBytes(StandardCharsets.UTF_8);
+        if (!isEncrypted && !MessageDigest.isEqual(("Bearer " + token).getBytes(StandardCharsets.UTF_8), sent)) {
+            throw new RefusedRequest(
+                    403, "The token is missing or old: open the whole address that Flotilla printed at its start.");
+        }
+    }
+
+    static String header(HttpExchange exchange, String name) {
+        return Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst(name), "");
+    }
+}

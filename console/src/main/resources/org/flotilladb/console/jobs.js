@@ -1,0 +1,32 @@
+// Schema changes, imports and backups, and the schedules of backups.
+import { attempt, query } from './api.js';
+import { badge, button, card, code, confirmAction, element, meter, note, show, table } from './elements.js';
+import { duration } from './format.js';
+
+const LEVELS = { RUNNING: 'info', DONE: 'good', FAILED: 'bad', INTERRUPTED: 'warn' };
+
+const root = element('div.stack', note('Loading …'));
+const state = row => badge(row.STATE.toLowerCase(), LEVELS[row.STATE]);
+const isOpen = job => ['RUNNING', 'INTERRUPTED'].includes(job.STATE);
+const cancel = job => confirmAction(`Cancel job ${job.JOB_ID}?`, element('pre', job.DESCRIPTION), 'Cancel job', () => query('cancelJob', job.JOB_ID).then(refresh));
+
+async function refresh() {
+  const all = await attempt('jobs');
+  const backups = await attempt('backups');
+  show(root, card('Backup schedules', table(backups, ['No backups are scheduled. To take one each hour and keep 24: ', code("CALL FLOTILLA_SCHEDULE_BACKUP('/backups', '1h', 24)")], [
+    ['Database', each => each.DATABASE_NAME],
+    ['Schedule', each => each.SCHEDULE],
+    ['Last backup', each => [state(each), each.AGE_SECONDS != null && ` ${duration(1000 * each.AGE_SECONDS)} ago`], 'unbroken'],
+    ['Result', each => each.MESSAGE],
+  ])), card('Jobs', table(all, 'There are no jobs. Schema changes, imports and backups appear here.', [
+    ['Job', job => [element('strong', job.JOB_ID), ' ', job.KIND.toLowerCase()]],
+    ['Description', job => [code(job.DESCRIPTION), job.ERROR && element('p.error', job.ERROR)], 'statement'],
+    ['State', state],
+    ['Progress', job => isOpen(job) && [meter(job.PERCENT_DONE / 100), ' ', job.PHASE, job.REMAINING_MS != null && `, ${duration(job.REMAINING_MS)} left`]],
+    ['Started', job => job.STARTED?.replace(/\.\d+/, '')],
+    ['Ended', job => job.ENDED?.replace(/\.\d+/, '')],
+    ['', job => isOpen(job) && button('Cancel', () => cancel(job), 'danger')],
+  ])));
+}
+
+export const jobs = { title: 'Jobs', root, refresh };

@@ -1,0 +1,60 @@
+// Decides whether all is well, and what to do otherwise.
+import { lacksRights } from './api.js';
+import { bytes, count, duration, plural } from './format.js';
+
+const LOW_DISK_SHARE = 0.05;
+const LONG_WAIT_MS = 1000;
+
+const warning = (sentence, remedy, view) => ({ level: 'warn', sentence, remedy, view });
+
+function* nodeFindings(health, { stores = [], replication = [] }) {
+  const missing = new Set([...Object.keys(health.missing), ...stores.filter(store => !store.ALIVE && store.STATE !== 'GONE').map(store => store.ADDRESS)]);
+  for (const node of missing) {
+    yield warning(`The node ${node} does not answer, but the database still serves.`,
+      'Start the node again before another one fails. If its disk is lost, start it with an empty directory and --replace-lost (REPLACE_LOST=TRUE in a URL).');
+  }
+  for (const store of stores.filter(each => each.ALIVE && each.AVAILABLE_BYTES < each.CAPACITY_BYTES * LOW_DISK_SHARE)) {
+    yield warning(`The disk of ${store.ADDRESS} has only ${bytes(store.AVAILABLE_BYTES)} left.`, 'Free space on it, or add a node. A full disk rejects writes.');
+  }
+  for (const { REGIONS, LED, DEGRADED } of replication) {
+    if (LED < REGIONS) yield warning(`No leader is known for ${plural(REGIONS - LED, 'Region')}.`, 'An election takes seconds. If it lasts longer, read the logs of the nodes.', 'regions');
+    if (DEGRADED && !missing.size) yield warning(`A replica does not answer in ${plural(DEGRADED, 'Region')}.`, 'If this lasts, read the log of its node.', 'regions');
+  }
+}
+
+function* workFindings({ instances = [], sessions = [], backups = [], jobs = [] }) {
+  const waiting = sessions.filter(session => session.STATE === 'WAITING' && session.STATEMENT_MS >= LONG_WAIT_MS);
+  if (waiting.length) {
+    yield warning(`${plural(waiting.length, 'session')} ${waiting.length === 1 ? 'waits' : 'wait'} for a lock, for up to ${duration(Math.max(...waiting.map(each => each.STATEMENT_MS)))}.`,
+      'Find the session that holds the lock, and end it if it is stuck.', 'sessions');
+  }
+  for (const backup of backups.filter(each => each.STATE === 'FAILED')) {
+    yield warning(`The last backup of ${backup.DATABASE_NAME} has failed.`, `Remove the cause before the next attempt: ${backup.MESSAGE}`, 'jobs');
+  }
+  for (const job of jobs.filter(each => each.STATE === 'INTERRUPTED')) {
+    yield warning(`Job ${job.JOB_ID} is interrupted.`, 'If no process continues it, repeat its command or cancel it.', 'jobs');
+  }
+  for (const instance of instances.filter(each => !each.ANSWERS)) {
+    yield warning(`The instance ${instance.INSTANCE} does not answer.`, 'Check whether its process is paused or overloaded. Its sessions may hold locks.');
+  }
+}
+
+/** Returns the findings, the most urgent first. There is always one. `data` has the rows of the queries that have ended. */
+export function findings(health, data) {
+  if (health?.problem) {
+    return [{ level: 'bad', sentence: health.isUnknown ? 'The state of the database is unknown.' : 'The database serves no statements.', remedy: health.problem }];
+  }
+  const found = health ? [...nodeFindings(health, data), ...workFindings(data)] : [];
+  const error = Object.values(data).map(rows => rows.error).find(each => each && !lacksRights(each));
+  if (error) found.push(warning('A query of the console has failed.', error.message));
+  if (found.length) return found;
+  if (!health || !data.jobs) return [{ level: 'pending', sentence: 'Asking the nodes …', remedy: '' }];
+  const nodes = health.nodes.length === 1 ? 'the node answers' : `all ${count(health.nodes.length)} nodes answer`;
+  return [{
+    level: 'good',
+    sentence: `All is well: ${nodes}, and the database serves.`,
+    remedy: data.replication.error ? 'Only administrators see disks, replicas, jobs and backups, so these are not checked.'
+      : `${plural(data.replication[0].REGIONS, 'Region')} · ${plural(data.instances.length, 'instance')} · ${plural(data.sessions.length, 'session')}`
+        + (data.backups.length ? '' : ' · no backup schedule'),
+  }];
+}
