@@ -16,12 +16,12 @@ final class ConsoleLogin implements AutoCloseable {
     final boolean isShared;
     volatile long usedNs = System.nanoTime();
 
-    private final ConnectionSource source;
+    private final LoginConnector source;
     private final MonitorConnection monitor;
     private final Map<String, EditorConnection> editors = new ConcurrentHashMap<>();
     private boolean closed;
 
-    ConsoleLogin(String database, boolean isShared, ConnectionSource source) throws SQLException {
+    ConsoleLogin(String database, boolean isShared, LoginConnector source) throws SQLException {
         this.database = database;
         this.isShared = isShared;
         this.source = source;

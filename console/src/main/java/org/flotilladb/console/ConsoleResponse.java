@@ -20,7 +20,7 @@ record ConsoleResponse(int status, String type, byte[] body) {
 
     static ConsoleResponse json(int status, Object value) {
         return new ConsoleResponse(
-                status, "application/json", JsonText.of(value).getBytes(StandardCharsets.UTF_8));
+                status, "application/json", JsonEncoder.of(value).getBytes(StandardCharsets.UTF_8));
     }
 
     static ConsoleResponse of(RefusedRequest refusal) {

@@ -18,7 +18,7 @@ final class EditorConnection implements AutoCloseable {
     static final int MAX_STATEMENTS = 100;
     private static final int TITLE_CHARS = 200;
 
-    private final ConnectionSource source;
+    private final LoginConnector source;
     private volatile @Nullable Connection connection;
     private volatile @Nullable Statement current;
     private volatile boolean cancelled;
@@ -26,7 +26,7 @@ final class EditorConnection implements AutoCloseable {
     private boolean closed;
     private long usedNs = System.nanoTime();
 
-    EditorConnection(ConnectionSource source) {
+    EditorConnection(LoginConnector source) {
         this.source = source;
     }
 
@@ -89,8 +89,8 @@ final class EditorConnection implements AutoCloseable {
                 result.put("durationUs", TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - startNs));
             } catch (SQLException e) {
                 result.putAll(ResultReader.failure(e));
-                if (ConnectionSource.isLost(open, e)) {
-                    ConnectionSource.discard(open);
+                if (LoginConnector.isLost(open, e)) {
+                    LoginConnector.discard(open);
                 }
                 break;
             }
@@ -131,7 +131,7 @@ final class EditorConnection implements AutoCloseable {
                 return;
             }
         }
-        ConnectionSource.discard(connection);
+        LoginConnector.discard(connection);
     }
 
     synchronized long idleNs(long nowNs) {
@@ -161,7 +161,7 @@ final class EditorConnection implements AutoCloseable {
         if (wasRunning) {
             cancel();
         } else {
-            ConnectionSource.discard(connection);
+            LoginConnector.discard(connection);
         }
     }
 }

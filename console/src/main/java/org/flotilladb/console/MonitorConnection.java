@@ -48,7 +48,7 @@ final class MonitorConnection implements AutoCloseable {
     final String database;
     final String user;
 
-    private final ConnectionSource source;
+    private final LoginConnector source;
     private final Semaphore turn = new Semaphore(1, true);
     private volatile Connection connection;
 
@@ -57,7 +57,7 @@ final class MonitorConnection implements AutoCloseable {
 
     private volatile boolean closed;
 
-    MonitorConnection(ConnectionSource source) throws SQLException {
+    MonitorConnection(LoginConnector source) throws SQLException {
         this.source = source;
         connection = source.open();
         try {
@@ -65,7 +65,7 @@ final class MonitorConnection implements AutoCloseable {
             database = Objects.requireNonNullElse(connection.getCatalog(), "");
             user = Objects.requireNonNullElse(connection.getMetaData().getUserName(), "");
         } catch (SQLException e) {
-            ConnectionSource.discard(connection);
+            LoginConnector.discard(connection);
             throw e;
         }
     }
@@ -93,7 +93,7 @@ final class MonitorConnection implements AutoCloseable {
         try {
             return run(sql, argument);
         } catch (SQLException e) {
-            if (closed || !ConnectionSource.isLost(connection, e)) {
+            if (closed || !LoginConnector.isLost(connection, e)) {
                 throw e;
             }
             reconnect();
@@ -118,7 +118,7 @@ final class MonitorConnection implements AutoCloseable {
         Connection lost = connection;
         connection = source.open();
         health = healthOf(connection);
-        ConnectionSource.discard(lost);
+        LoginConnector.discard(lost);
         if (closed) {
             close();
         }
@@ -142,6 +142,6 @@ final class MonitorConnection implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        ConnectionSource.discard(connection);
+        LoginConnector.discard(connection);
     }
 }

@@ -47,7 +47,8 @@ class ConsoleLoginsTest {
         assertEquals(EditorConnection.MAX_ROWS, ((List<?>) results.get(0).get("rows")).size());
         results.forEach(result -> assertEquals(true, result.get("hasMore")));
         assertEquals(true, results.get(1).get("hasCutValues"));
-        assertTrue(JsonText.of(results).length() < ResultReader.MAX_RESPONSE_CHARS + 2 * ResultReader.MAX_CELL_CHARS);
+        assertTrue(
+                JsonEncoder.of(results).length() < ResultReader.MAX_RESPONSE_CHARS + 2 * ResultReader.MAX_CELL_CHARS);
         assertThrows(
                 RefusedRequest.class, () -> run(login, "SELECT 1;".repeat(EditorConnection.MAX_STATEMENTS + 1), false));
     }

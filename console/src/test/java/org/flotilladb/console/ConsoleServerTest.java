@@ -136,6 +136,6 @@ class ConsoleServerTest {
 
     @Test
     void jsonEscapesQuotesAndControlCharacters() {
-        assertEquals("[\"\\\"\\\\\\u000a\\u001f\",[],1]", JsonText.of(List.of("\"\\\n\037", List.of(), 1)));
+        assertEquals("[\"\\\"\\\\\\u000a\\u001f\",[],1]", JsonEncoder.of(List.of("\"\\\n\037", List.of(), 1)));
     }
 }

@@ -5,14 +5,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Writes JSON. A library for it could conflict with that of the application. */
-final class JsonText {
+final class JsonEncoder {
     private final StringBuilder out = new StringBuilder();
 
-    private JsonText() {}
+    private JsonEncoder() {}
 
     /** @param value of maps, collections, integers, booleans and null; anything else becomes a string */
     static String of(Object value) {
-        JsonText json = new JsonText();
+        JsonEncoder json = new JsonEncoder();
         json.add(value);
         return json.out.toString();
     }

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /** Opens connections for one login. */
-interface ConnectionSource {
+interface LoginConnector {
     Connection open() throws SQLException;
 
     /** Whether the connection cannot be used after this failure. */
