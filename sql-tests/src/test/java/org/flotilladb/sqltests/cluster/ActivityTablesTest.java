@@ -212,14 +212,16 @@ class ActivityTablesTest {
 
     @Test
     void statementsOfAllInstancesAreSummedUp() throws Exception {
+        List<Connection> sessions = List.of(connect(1, "SQL_AT=CLIENT"), connect(2, "SQL_AT=NODE"));
+        // Their catalogs do not have the table yet.
         Connection observer = observer();
         for (int instance = 1; instance <= 2; instance++) {
-            Connection session = connect(instance, "SQL_AT=" + (instance == 1 ? "CLIENT" : "NODE"));
-            idOf(session, observer);
+            Connection session = sessions.get(instance - 1);
             execute(
                     session,
                     "SELECT balance FROM accounts WHERE code IN ('b', 'it''s', '" + instance + "') -- " + instance);
             execute(session, "UPDATE accounts SET balance = " + instance);
+            idOf(session, observer);
         }
         String totals =
                 "SELECT CONCAT_WS('|', KIND, CALLS, ROW_COUNT, REQUESTS > 0, TOTAL_MS >= MAX_MS, PLAN LIKE '%ACCOUNTS%' AND PLAN NOT LIKE '%''%') FROM FLOTILLA.STATEMENTS WHERE STATEMENT = ";

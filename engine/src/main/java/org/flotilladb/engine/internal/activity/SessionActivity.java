@@ -94,6 +94,10 @@ public final class SessionActivity implements TransactionObserver {
         event = HAS_RECORDER ? StatementEvent.beginIfRecorded() : null;
     }
 
+    public void statementIs(StatementUsage corrected) {
+        statement = corrected;
+    }
+
     public void commitBegins() {
         statementBegins(commits, System.nanoTime());
     }

@@ -91,6 +91,10 @@ final class StatementLoop<T> {
     private Known described() throws SQLException {
         Known known = connection.statements().get(sql);
         description = known.description();
+        if (usage != null && usage != known.usage() && !onlyPrepares) {
+            // An outdated mirror may have taken the text for invalid.
+            connection.activity().statementIs(known.usage());
+        }
         usage = known.usage();
         return known;
     }
