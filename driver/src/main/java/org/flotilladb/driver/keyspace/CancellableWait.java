@@ -52,6 +52,10 @@ public final class CancellableWait {
         }
     }
 
+    synchronized boolean isStopped() {
+        return cancelled || broken != null;
+    }
+
     private static DbException cancellation() {
         return DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
     }

@@ -15,6 +15,10 @@ final class MeasuredCalls {
         waits = ofSession;
     }
 
+    boolean isOfSession() {
+        return waits != null;
+    }
+
     <T> T measure(RequestKind kind, Supplier<T> call) {
         return waits == null ? call.get() : waits.measure(kind, call);
     }

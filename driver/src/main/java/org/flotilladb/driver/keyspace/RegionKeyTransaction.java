@@ -364,7 +364,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         // transactions here.
         boolean writes = transaction.hasWrites();
         if (writes) {
-            calls.measure(RequestKind.COMMIT, this::awaitCommit);
+            calls.measure(RequestKind.COMMIT, this::awaitCommitUnlessCancelled);
             recordRead();
         } else {
             awaitCommit();
@@ -374,6 +374,24 @@ final class RegionKeyTransaction implements KeyTransaction {
     private Void awaitCommit() {
         return BlockingCalls.awaitOutcome(
                 mode.explicit() ? transaction.commit() : transaction.commit(mode.lockTimeoutMs()));
+    }
+
+    /** A cancellation cannot end a commit, but its wait for the locks of others. */
+    private Void awaitCommitUnlessCancelled() {
+        CancellableWait guard = calls.isOfSession() ? CancellableWait.current() : null;
+        if (guard != null) {
+            transaction.giveUpLocksIf(guard::isStopped);
+        }
+        try {
+            return awaitCommit();
+        } catch (KeySpaceException e) {
+            boolean hasGivenUp = guard != null && e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT && guard.isStopped();
+            throw hasGivenUp
+                    ? new KeySpaceException(
+                            KeySpaceException.Kind.CANCELLED,
+                            "The statement was cancelled while it waited for a lock, and has changed nothing.")
+                    : e;
+        }
     }
 
     private <T> T lockCall(Supplier<CompletableFuture<T>> request) {

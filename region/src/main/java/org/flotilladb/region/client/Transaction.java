@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.ReadRange;
@@ -58,6 +59,7 @@ public final class Transaction {
 
     private volatile boolean ended;
     private volatile long commitTs;
+    private volatile BooleanSupplier givesUp = () -> false;
     private volatile boolean freesSpace;
     /** Whether the transaction has read versions that may be newer than every timestamp it knows. Guarded by this. */
     private boolean readsNewerVersions;
@@ -121,6 +123,11 @@ public final class Transaction {
     /** The start timestamp; 0 until the transaction needs one. */
     public synchronized long startTs() {
         return startTs;
+    }
+
+    /** Lets the commit end a wait for locks as after its timeout. It asks between two requests, on any thread. */
+    public void giveUpLocksIf(BooleanSupplier condition) {
+        givesUp = condition;
     }
 
     /** 0 unless writes were committed. Any thread. */
@@ -754,8 +761,8 @@ public final class Transaction {
     }
 
     private CompletableFuture<Void> commitFrom(long ts, long lockWaitMs) {
-        TransactionCommitter committer =
-                new TransactionCommitter(regions, client.resolver(), client.commits(), commitInput(ts), lockWaitMs);
+        TransactionCommitter committer = new TransactionCommitter(
+                regions, client.resolver(), client.commits(), commitInput(ts), lockWaitMs, givesUp);
         return committer.run().whenComplete((done, failure) -> {
             commitTs = committer.committedTs();
             committer.remaining().whenComplete((end, trouble) -> buffer.giveBack());

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.Mutation;
@@ -37,6 +38,7 @@ final class Prewriter {
 
     private final boolean isLarge;
     private final long locksUntilNs;
+    private final BooleanSupplier givesUp;
     private volatile long deadlineNs;
     private volatile boolean maybeExecuted;
     private volatile long committedTs;
@@ -60,7 +62,9 @@ final class Prewriter {
             LockResolver resolver,
             CommitInput transaction,
             ByteString bulkPrimary,
-            long lockWaitMs) {
+            long lockWaitMs,
+            BooleanSupplier givesUp) {
+        this.givesUp = givesUp;
         this.client = client;
         this.resolver = resolver;
         this.transaction = transaction;
@@ -159,7 +163,7 @@ final class Prewriter {
             return isPastDeadline();
         }
         extendDeadline();
-        return client.nowNs() - locksUntilNs >= 0;
+        return client.nowNs() - locksUntilNs >= 0 || givesUp.getAsBoolean();
     }
 
     /** The time to live of a lock counts from the start of the transaction, which may be long ago. */

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.Mutation;
@@ -73,7 +74,8 @@ public final class TransactionCommitter {
             LockResolver resolver,
             CommitCounters counters,
             CommitInput transaction,
-            long lockWaitMs) {
+            long lockWaitMs,
+            BooleanSupplier givesUp) {
         this.client = client;
         this.resolver = resolver;
         this.counters = counters;
@@ -83,7 +85,7 @@ public final class TransactionCommitter {
         this.whole = batcher.whole();
         ByteString bulkPrimary = batcher.bulkPrimary();
         this.isBulk = bulkPrimary != null;
-        this.prewriter = new Prewriter(client, resolver, transaction, bulkPrimary, lockWaitMs);
+        this.prewriter = new Prewriter(client, resolver, transaction, bulkPrimary, lockWaitMs, givesUp);
         this.heartbeats = new PrimaryHeartbeats(client, prewriter);
         this.primary = prewriter.primary();
         this.pushBackoff = new RetryBackoff(client.environment().random());
