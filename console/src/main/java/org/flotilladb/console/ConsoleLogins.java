@@ -16,6 +16,7 @@ import org.flotilladb.server.node.http.ConsoleProvider;
 final class ConsoleLogins implements AutoCloseable {
     static final int MAX_LOGINS = 16;
     static final long IDLE_LOGIN_NS = TimeUnit.MINUTES.toNanos(30);
+    private static final int NO_SUCH_DATABASE = 90146;
     private static final long SWEEP_SECONDS = 30;
 
     private final ConsoleProvider.Connector connector;
@@ -53,7 +54,17 @@ final class ConsoleLogins implements AutoCloseable {
                 properties.setProperty("user", user);
                 properties.setProperty("password", password);
             }
-            return connector.connect(database, properties);
+            try {
+                return connector.connect(database, properties);
+            } catch (SQLException e) {
+                throw e.getErrorCode() != NO_SUCH_DATABASE
+                        ? e
+                        : new SQLException(
+                                "There is no such database. Name another one, or create it with a first connection, for example of ./flotilla shell.",
+                                e.getSQLState(),
+                                e.getErrorCode(),
+                                e);
+            }
         });
         logins.add(login);
         if (sweeper.isShutdown()) {

@@ -38,6 +38,15 @@ class ConsoleLoginsTest {
     }
 
     @Test
+    void missingDatabaseIsExplained() {
+        try (ConsoleLogins toMissing = new ConsoleLogins(
+                (database, login) -> DriverManager.getConnection("jdbc:flotilla:mem:missing;IFEXISTS=TRUE"))) {
+            SQLException e = assertThrows(SQLException.class, () -> toMissing.logIn("missing", "", ""));
+            assertTrue(e.getMessage().contains("./flotilla shell"), e.getMessage());
+        }
+    }
+
+    @Test
     void editorLimitsRowsValuesAndResponses() throws SQLException {
         ConsoleLogin login = logins.logIn("", "", "");
         var results = run(

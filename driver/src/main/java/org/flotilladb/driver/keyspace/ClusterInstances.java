@@ -76,8 +76,7 @@ public final class ClusterInstances implements InstanceChannel {
         // An instance that has just moved may still be known at its former node.
         Map<Long, InstanceAnswer> answers = new LinkedHashMap<>();
         askAllNodes(request, timeoutMs).forEach((node, reply) -> {
-            // The instances of a node that refuses connections have moved to another one.
-            if (reply.failure() != null && reply.failure().kind() != MessageTransport.Failure.Kind.NOT_SENT) {
+            if (reply.failure() != null) {
                 silentNodes.add(new InstanceReply("the instances at the node " + node, new byte[0]));
             }
             for (InstanceAnswer answer :

@@ -27,7 +27,7 @@ public record FlotillaMetric(
     /** The value of a series that does not exist at the moment. */
     public static final long ABSENT = Long.MIN_VALUE;
 
-    /** Who has the values. */
+    /** Where the values come from. */
     public enum MetricScope {
         /** The sessions of a process, with or without a node. */
         PROCESS,

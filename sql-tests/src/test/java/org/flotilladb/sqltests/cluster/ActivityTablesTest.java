@@ -179,6 +179,23 @@ class ActivityTablesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"CLIENT, CANCEL, 57014", "NODE, CANCEL, 57014", "NODE, TERMINATE, 08006"})
+    void writeInAutocommitModeEndsItsWaitWithoutEffect(String place, String function, String sqlState)
+            throws Exception {
+        Connection observer = observer();
+        Connection holder = connect(1, "AUTOCOMMIT=FALSE");
+        Connection waiter = connect(2, "LOCK_TIMEOUT=1000000;SQL_AT=" + place);
+        String id = idOf(waiter, observer);
+        execute(holder, UPDATE);
+        Future<Void> blocked = run(waiter, UPDATE);
+        await(observer, "SELECT 1 FROM FLOTILLA.SESSIONS WHERE STATE = 'WAITING'");
+        assertEquals("TRUE", value(observer, "CALL FLOTILLA_" + function + "(" + id + ")"));
+        assertEquals(sqlState, failureOf(blocked).getSQLState());
+        holder.rollback();
+        assertEquals("0", value(observer, "SELECT SUM(balance) FROM accounts"));
+    }
+
     @Test
     void errorsNameTableKeyAndOtherSession() throws Exception {
         Connection observer = observer();
@@ -211,6 +228,16 @@ class ActivityTablesTest {
     }
 
     @Test
+    void conflictOfForeignKeyNamesParentTable() throws Exception {
+        Connection child = observer();
+        execute(child, "CREATE TABLE cards (code VARCHAR REFERENCES accounts)");
+        Connection parent = connect(3, "AUTOCOMMIT=FALSE");
+        execute(parent, "DELETE FROM accounts WHERE code = 'b'");
+        execute(child, "INSERT INTO cards VALUES 'b'");
+        assertNames("40001", "PUBLIC.ACCOUNTS, the key is one to which a foreign key refers", parent::commit);
+    }
+
+    @Test
     void statementsOfAllInstancesAreSummedUp() throws Exception {
         List<Connection> sessions = List.of(connect(1, "SQL_AT=CLIENT"), connect(2, "SQL_AT=NODE"));
         // Their catalogs do not have the table yet.
@@ -240,6 +267,7 @@ class ActivityTablesTest {
         execute(
                 admin,
                 "CREATE TABLE secrets (id INT PRIMARY KEY) AS VALUES 7; CREATE USER app PASSWORD 'word'; GRANT ALL ON accounts TO app");
+        execute(admin, "REVOKE ALL ON FLOTILLA.SESSIONS FROM PUBLIC");
         String adminId = value(admin, OWN_ID);
         Connection app = connect(1, "USER=app;PASSWORD=word;SQL_AT=NODE;LOCK_TIMEOUT=1");
         Connection second = connect(1, "USER=app;PASSWORD=word;SQL_AT=NODE");

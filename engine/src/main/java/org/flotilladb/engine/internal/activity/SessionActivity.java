@@ -136,6 +136,7 @@ public final class SessionActivity implements TransactionObserver {
         if (!own.isCounted) {
             return;
         }
+        rows = failure == null ? rows : 0;
         StatementUsage usage = database.statistics.list(own);
         isLocal &= waits.requests() == 0;
         count(usage, durationNs, failure);
@@ -170,7 +171,7 @@ public final class SessionActivity implements TransactionObserver {
             cell.calls++;
             cell.totalNs += durationNs;
             cell.maxNs = Math.max(cell.maxNs, durationNs);
-            cell.rows += failure == null ? rows : 0;
+            cell.rows += rows;
             cell.requests += waits.requests();
             cell.localCalls += isLocal ? 1 : 0;
             cell.errors += failure == null ? 0 : 1;

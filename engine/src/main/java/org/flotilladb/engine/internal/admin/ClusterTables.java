@@ -128,10 +128,12 @@ public final class ClusterTables {
         openToAll(add("TABLES", MANY, TableSizeRows::of, TableSizeRows.columns()));
     }
 
-    /** The right exists only in this mirror, like the table. */
+    /** The right belongs to a role outside of the catalog, so no REVOKE finds it. */
     private void openToAll(ClusterTable table) {
-        Role all = schema.getDatabase().getPublicRole();
-        all.grantRight(table, new Right(schema.getDatabase(), objectId, all, Right.SELECT, table));
+        Database database = schema.getDatabase();
+        Role reader = new Role(database, objectId, table.getName(), true);
+        reader.grantRight(table, new Right(database, objectId, reader, Right.SELECT, table));
+        database.getPublicRole().grantRole(reader, new Right(database, objectId, database.getPublicRole(), reader));
         table.showsOwnRowsToUsers();
     }
 

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
@@ -69,6 +70,9 @@ public final class LockedKeys {
         }
         if (!session.getUser().hasTableRight(table, Right.SELECT)) {
             return new KeyText(table.qualifiedName(), null);
+        }
+        if (startsWith(key, CatalogKeys.references(table.mirror().databaseId(), table.physicalId()))) {
+            return new KeyText(table.qualifiedName(), "one to which a foreign key refers");
         }
         String columns;
         try {
