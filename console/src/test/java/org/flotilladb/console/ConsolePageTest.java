@@ -211,6 +211,8 @@ class ConsolePageTest {
         Connection waiter = keep(connections.get(1).get());
         keep(connections.get(2).get());
         holder.createStatement().execute(TABLES);
+        // A new leader does not know a lock until the next heartbeat of its holder, and would let the waiter pass.
+        holder.createStatement().execute("CALL FLOTILLA_SET_PLACEMENT('balance', 'false')");
         split(holder, 10);
         browser.open(log.list.stream()
                 .map(ILoggingEvent::getFormattedMessage)
