@@ -70,7 +70,7 @@ class MonitoringTest {
                 .map(MatchResult::group)
                 .toList();
         assertTrue(queries.size() > 5);
-        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:pages");
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:" + name.replace(".md", ""));
                 Statement sql = connection.createStatement()) {
             sql.execute("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES 1");
             for (String query : queries) {
@@ -132,9 +132,14 @@ class MonitoringTest {
         assertFalse(jmx.isRegistered(ofNode));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void slowStatementIsLoggedWithValuesOnlyIfAsked(boolean showsValues) throws Exception {
+    @Test
+    void slowStatementIsLoggedWithValuesOnlyIfAsked() throws Exception {
+        // One after the other, because both listen to the log of the process.
+        checkSlowStatement(false);
+        checkSlowStatement(true);
+    }
+
+    private static void checkSlowStatement(boolean showsValues) throws Exception {
         while (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext)) {
             // Another test initializes the log.
             Thread.onSpinWait();
@@ -143,8 +148,8 @@ class MonitoringTest {
         ListAppender<ILoggingEvent> events = new ListAppender<>();
         events.start();
         log.addAppender(events);
-        try (Connection connection = DriverManager.getConnection(
-                        "jdbc:flotilla:mem:slow;SLOW_STATEMENT_MS=0;SLOW_STATEMENT_VALUES=" + showsValues);
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:slow" + showsValues
+                        + ";SLOW_STATEMENT_MS=0;SLOW_STATEMENT_VALUES=" + showsValues);
                 Statement sql = connection.createStatement()) {
             sql.execute("CREATE TABLE slow (id INT PRIMARY KEY, name VARCHAR) AS VALUES (1, 'a')");
             connection.setAutoCommit(false);
