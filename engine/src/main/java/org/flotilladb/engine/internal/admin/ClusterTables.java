@@ -121,31 +121,43 @@ public final class ClusterTables {
                         .names().stream().map(name -> new Value[] {text(name)}).iterator(),
                 column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
-        openToAll(add("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns()));
-        openToAll(add("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns()));
-        openToAll(add("LOCKS", MANY, ActivityRows::locks, ActivityRows.lockColumns()));
-        openToAll(add("STATEMENTS", MANY, ActivityRows::statements, ActivityRows.statementColumns()));
-        openToAll(add("TABLES", MANY, TableSizeRows::of, TableSizeRows.columns()));
+        addForAll("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns());
+        addForAll("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns());
+        addForAll("LOCKS", MANY, ActivityRows::locks, ActivityRows.lockColumns());
+        addForAll("STATEMENTS", MANY, ActivityRows::statements, ActivityRows.statementColumns());
+        addForAll("TABLES", MANY, TableSizeRows::of, TableSizeRows.columns());
     }
 
     /** The right belongs to a role outside of the catalog, so no REVOKE finds it. */
-    private void openToAll(ClusterTable table) {
+    private void addForAll(
+            String name, long assumedRows, Function<SessionLocal, Iterator<Value[]>> source, Column... columns) {
+        // H2 compares objects by their ids, and would apply the right to the other tables too.
+        ClusterTable table = add(objectId - 1, name, assumedRows, source, columns);
         Database database = schema.getDatabase();
-        Role reader = new Role(database, objectId, table.getName(), true);
+        Role reader = new Role(database, objectId, name, true);
         reader.grantRight(table, new Right(database, objectId, reader, Right.SELECT, table));
         database.getPublicRole().grantRole(reader, new Right(database, objectId, database.getPublicRole(), reader));
         table.showsOwnRowsToUsers();
     }
 
-    private ClusterTable add(
+    private void add(
             String name, long assumedRows, Function<SessionLocal, Iterator<Value[]>> source, Column... columns) {
+        add(objectId, name, assumedRows, source, columns);
+    }
+
+    private ClusterTable add(
+            int id,
+            String name,
+            long assumedRows,
+            Function<SessionLocal, Iterator<Value[]>> source,
+            Column... columns) {
         Database database = schema.getDatabase();
         Column[] named = new Column[columns.length];
         for (int i = 0; i < columns.length; i++) {
             named[i] = column(database.sysIdentifier(columns[i].getName()), columns[i].getType());
         }
         String own = database.sysIdentifier(name);
-        ClusterTable table = new ClusterTable(schema, objectId, own, named, assumedRows, source);
+        ClusterTable table = new ClusterTable(schema, id, own, named, assumedRows, source);
         tables.put(own, table);
         return table;
     }
