@@ -58,6 +58,17 @@ public final class FlotillaConnection implements Connection {
     private volatile boolean readOnly;
     private volatile int holdability = ResultSet.HOLD_CURSORS_OVER_COMMIT;
 
+    /** A connection that offers no {@link HealthCheck}. */
+    public FlotillaConnection(
+            SqlSession session,
+            String url,
+            SQLWarning warnings,
+            Runnable validation,
+            BooleanSupplier aloneInMemory,
+            Runnable onClose) {
+        this(session, url, warnings, validation, null, aloneInMemory, onClose);
+    }
+
     /**
      * @param warnings the initial warnings, or null
      * @param validation sends a request to the cluster and throws if there is no response

@@ -62,7 +62,7 @@ public final class HostedSession implements AutoCloseable {
     public HostedSession(SqlSession session, KeySpace keySpace) throws SQLException {
         this.session = session;
         this.keySpace = keySpace;
-        this.connection = new FlotillaConnection(session, "", null, () -> {}, null, () -> false, () -> {});
+        this.connection = new FlotillaConnection(session, "", null, () -> {}, () -> false, () -> {});
         this.plain = (FlotillaStatement) connection.createStatement();
         plain.setEscapeProcessing(false);
     }

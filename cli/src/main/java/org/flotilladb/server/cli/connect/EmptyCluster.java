@@ -33,7 +33,7 @@ final class EmptyCluster implements KeySpace {
         KeySpace keySpace = new EmptyCluster(cluster, new EmbeddedNodes().openMemory("empty-cluster", 1, 0));
         SqlDatabase database = SqlDatabases.open(keySpace, "none", Map.of());
         SqlSession session = database.connect("", new char[0], Map.of());
-        return new FlotillaConnection(session, "jdbc:flotilla:mem:", null, () -> {}, null, () -> false, () -> {
+        return new FlotillaConnection(session, "jdbc:flotilla:mem:", null, () -> {}, () -> false, () -> {
             database.close();
             keySpace.close();
         });
