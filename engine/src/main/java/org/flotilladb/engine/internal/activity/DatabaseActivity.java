@@ -3,13 +3,9 @@ package org.flotilladb.engine.internal.activity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.activity.ActivityQuestion.Topic;
 import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
@@ -26,11 +22,8 @@ public final class DatabaseActivity implements AutoCloseable {
     /** An application waits for its error meanwhile. */
     private static final long OWNER_TIMEOUT_MS = 500;
 
-    private static final int REMEMBERED_COMMITS = 1024;
     private static final int MAX_LOCKS_OF_SESSION = 1000;
     private static final int MAX_LOCKS = 20_000;
-
-    private record Commit(long startTs, long commitTs, SessionLine session) {}
 
     private final InstanceChannel channel;
     private final long databaseId;
@@ -39,9 +32,7 @@ public final class DatabaseActivity implements AutoCloseable {
     final StatementStatistics statistics = new StatementStatistics();
 
     /** The loser of a conflict asks for a transaction that has ended. */
-    private final AtomicReferenceArray<@Nullable Commit> commits = new AtomicReferenceArray<>(REMEMBERED_COMMITS);
-
-    private final AtomicInteger commitCount = new AtomicInteger();
+    private final RecentCommits commits = new RecentCommits();
 
     /** An application with many conflicts must not flood all others with questions. */
     private final RateLimit ownerQuestions = new RateLimit(System::nanoTime);
@@ -84,9 +75,7 @@ public final class DatabaseActivity implements AutoCloseable {
     }
 
     void committed(KeyTransaction transaction, SessionLine session) {
-        commits.lazySet(
-                Math.floorMod(commitCount.getAndIncrement(), REMEMBERED_COMMITS),
-                new Commit(transaction.startTs(), transaction.commitTs(), session));
+        commits.add(transaction.startTs(), transaction.commitTs(), session);
     }
 
     /** The answers of all instances, that of this one first. */
@@ -120,11 +109,7 @@ public final class DatabaseActivity implements AutoCloseable {
                         sessions.values().stream()
                                 .filter(session -> session.startTs() == timestamp)
                                 .map(SessionActivity::identity),
-                        IntStream.range(0, REMEMBERED_COMMITS)
-                                .mapToObj(commits::get)
-                                .filter(Objects::nonNull)
-                                .filter(commit -> commit.startTs == timestamp || commit.commitTs == timestamp)
-                                .map(Commit::session))
+                        commits.sessionAt(timestamp))
                 .limit(1)
                 .toList();
     }
