@@ -59,7 +59,9 @@ public final class Transaction {
 
     private volatile boolean ended;
     private volatile long commitTs;
-    private volatile BooleanSupplier givesUp = () -> false;
+    /** Set before the commit begins. Not volatile, because the fence of its first write would slow down each read. */
+    private BooleanSupplier givesUp = () -> false;
+
     private volatile boolean freesSpace;
     /** Whether the transaction has read versions that may be newer than every timestamp it knows. Guarded by this. */
     private boolean readsNewerVersions;

@@ -95,8 +95,7 @@ public final class DatabaseActivity implements AutoCloseable {
 
     /** The session of the transaction with this start or commit timestamp, if it is found at once. */
     public Optional<SessionLine> owner(long timestamp) {
-        return owners(timestamp).stream()
-                .findAny()
+        return ownerHere(timestamp)
                 .or(() -> !ownerQuestions.tryAcquire()
                         ? Optional.empty()
                         : askOthers(new ActivityQuestion(Topic.OWNER, "", true, timestamp), OWNER_TIMEOUT_MS)
@@ -104,14 +103,12 @@ public final class DatabaseActivity implements AutoCloseable {
                                 .findAny());
     }
 
-    private List<SessionLine> owners(long timestamp) {
-        return Stream.concat(
-                        sessions.values().stream()
-                                .filter(session -> session.startTs() == timestamp)
-                                .map(SessionActivity::identity),
-                        commits.sessionAt(timestamp))
-                .limit(1)
-                .toList();
+    private Optional<SessionLine> ownerHere(long timestamp) {
+        return sessions.values().stream()
+                .filter(session -> session.startTs() == timestamp)
+                .findAny()
+                .map(SessionActivity::identity)
+                .or(() -> commits.sessionAt(timestamp));
     }
 
     private InstanceReport answer(ActivityQuestion question) {
@@ -123,9 +120,11 @@ public final class DatabaseActivity implements AutoCloseable {
                                 ? question.seesAll()
                                 : question.shows(line.key().user()))
                         .toList();
-        List<SessionActivity> shown = sessions.values().stream()
-                .filter(session -> question.shows(session.user))
-                .toList();
+        List<SessionActivity> shown = topic == Topic.OWNER
+                ? List.of()
+                : sessions.values().stream()
+                        .filter(session -> question.shows(session.user))
+                        .toList();
         return new InstanceReport(
                 processName(),
                 channel.node(),
@@ -135,7 +134,7 @@ public final class DatabaseActivity implements AutoCloseable {
                     case TOTALS, STATEMENTS -> List.of();
                     case SESSIONS -> lines(0);
                     case LOCKS -> lines(MAX_LOCKS);
-                    case OWNER -> owners(question.subject());
+                    case OWNER -> ownerHere(question.subject()).stream().toList();
                     case CANCEL, TERMINATE ->
                         shown.stream()
                                 .filter(session -> session.sessionId() == question.subject() && session.obey(question))

@@ -1,6 +1,6 @@
 package org.flotilladb.engine.internal.activity;
 
-import java.util.stream.Stream;
+import java.util.Optional;
 import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 
 /** The sessions of the last commits, in a ring that is allocated once: a commit leaves no object behind. */
@@ -20,12 +20,12 @@ final class RecentCommits {
     }
 
     /** The session whose transaction began or committed at a timestamp, if it is still known. */
-    synchronized Stream<SessionLine> sessionAt(long timestamp) {
+    synchronized Optional<SessionLine> sessionAt(long timestamp) {
         for (int slot = 0; slot < Math.min(count, CAPACITY); slot++) {
             if (startTimestamps[slot] == timestamp || commitTimestamps[slot] == timestamp) {
-                return Stream.of(sessions[slot]);
+                return Optional.of(sessions[slot]);
             }
         }
-        return Stream.empty();
+        return Optional.empty();
     }
 }
