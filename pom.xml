@@ -29,6 +29,8 @@
     <module>console</module>
     <module>cli</module>
     <module>bundle</module>
+    <module>integrations/junit</module>
+    <module>integrations/testcontainers</module>
     <module>sql-tests</module>
   </modules>
 

@@ -1,0 +1,52 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>org.flotilladb</groupId>
+    <artifactId>flotilla-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>flotilla-junit</artifactId>
+  <name>Flotilla :: JUnit</name>
+  <description>A database for each test, and clusters in the process that a test can break.</description>
+
+  <properties>
+    <test.forks>1</test.forks>
+    <module.name>org.flotilladb.junit</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.flotilladb</groupId>
+      <artifactId>flotilla</artifactId>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- The published pom has no parent, like that of the one jar. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
+        <configuration>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+          <flattenedPomFilename>flotilla.pom</flattenedPomFilename>
+          <pomElements>
+            <name>keep</name>
+            <description>keep</description>
+          </pomElements>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
