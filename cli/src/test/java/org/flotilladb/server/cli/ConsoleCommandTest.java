@@ -5,19 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import org.flotilladb.proto.tls.CertificateFiles;
 import org.flotilladb.proto.tls.TlsCertificates;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
+import org.flotilladb.server.node.http.HttpPort;
 import org.flotilladb.testkit.network.ReservedPorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +95,24 @@ class ConsoleCommandTest {
                 client.expect(200, "POST /api/query", headers, "name=" + name);
             }
             assertTrue(client.expect(200, "POST /api/run", headers, "sql=BEGIN").contains("\"inTransaction\":true"));
+        }
+    }
+
+    @Test
+    void httpPortShowsARenewedCertificateToTheNextConnection() throws Exception {
+        List<SSLContext> contexts = new ArrayList<>();
+        for (String authority : List.of("first", "second")) {
+            Path files = folder.resolve(authority);
+            assertEquals(
+                    0, CapturedMain.run("certs", files.toString(), "127.0.0.1").code());
+            contexts.add(new TlsCertificates(CertificateFiles.ofNode(files.resolve("127.0.0.1"))).serverContext());
+        }
+        AtomicReference<SSLContext> present = new AtomicReference<>(contexts.get(0));
+        try (HttpPort port = new HttpPort(new InetSocketAddress("127.0.0.1", 0), Map.of(), null, present::get)) {
+            for (SSLContext context : contexts) {
+                present.set(context);
+                new TlsClient(context, port.port()).expect(404, "GET /", "Host: any", "");
+            }
         }
     }
 
