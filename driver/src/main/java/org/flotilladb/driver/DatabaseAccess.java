@@ -107,7 +107,10 @@ public final class DatabaseAccess {
         StringBuilder result = new StringBuilder(JdbcUrl.PREFIX + JdbcUrl.Kind.MEMORY.form + name);
         JdbcUrl.settings(url).forEach((setting, value) -> {
             if (setting != UrlSetting.IFEXISTS && setting.scope().fits(JdbcUrl.Kind.MEMORY.form)) {
-                result.append(';').append(setting.key()).append('=').append(value);
+                result.append(';')
+                        .append(setting.key())
+                        .append('=')
+                        .append(setting == UrlSetting.INIT ? value.replace(";", "\\;") : value);
             }
         });
         return result.toString();

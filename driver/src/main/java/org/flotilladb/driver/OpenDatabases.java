@@ -93,6 +93,10 @@ final class OpenDatabases {
                     ? connectToNode(key, url)
                     : connectToOthers(key, url, loginTimeoutSeconds);
         }
+        ProvidedDatabase provided = ProvidedDatabase.of(key);
+        if (provided != null) {
+            provided.add(connection);
+        }
         String init = url.text(UrlSetting.INIT);
         if (!init.isBlank()) {
             try (Statement statement = connection.createStatement()) {
@@ -366,7 +370,12 @@ final class OpenDatabases {
 
     static KeySpace openKeySpace(JdbcUrl url, int loginTimeoutSeconds) throws SQLException {
         return switch (url.kind()) {
-            case MEMORY -> EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
+            case MEMORY -> {
+                ProvidedDatabase provided = ProvidedDatabase.of(key(url));
+                yield provided != null
+                        ? provided.keySpace()
+                        : EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
+            }
             case FILE ->
                 EmbeddedNodeLoader.find()
                         .openFile(
@@ -382,6 +391,26 @@ final class OpenDatabases {
                         loginTimeoutSeconds);
             case NODE -> OpenNodes.connect(url);
         };
+    }
+
+    /** Closes a database now, whatever its DB_CLOSE_DELAY is, or with its last connection. */
+    static void endUnused(String key) {
+        Open open;
+        synchronized (OPEN) {
+            open = OPEN.get(key);
+        }
+        if (open != null) {
+            endUnused(open);
+        }
+    }
+
+    private static void endUnused(Open open) {
+        open.endsUnused = true;
+        if (open.opener == null) {
+            synchronized (open) {
+                closeIfUnused(open);
+            }
+        }
     }
 
     private static long transactionBytes(JdbcUrl url) throws SQLException {
@@ -539,14 +568,7 @@ final class OpenDatabases {
         synchronized (OPEN) {
             all = List.copyOf(OPEN.values());
         }
-        for (Open open : all) {
-            open.endsUnused = true;
-            if (open.opener == null) {
-                synchronized (open) {
-                    closeIfUnused(open);
-                }
-            }
-        }
+        all.forEach(OpenDatabases::endUnused);
         OpenNodes.endUnused();
     }
 

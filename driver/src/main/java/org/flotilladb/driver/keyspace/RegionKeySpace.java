@@ -56,6 +56,9 @@ public final class RegionKeySpace implements KeySpace {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean takesBlocks;
 
+    /** Null outside of tests. Set before a view is handed out. */
+    private CommitInterceptor interceptor;
+
     /**
      * @param status returns the status of the nodes
      * @param failure returns the reason why the Stores of this process have stopped, or null
@@ -80,6 +83,13 @@ public final class RegionKeySpace implements KeySpace {
                     auditLog.accept(event);
                     return CompletableFuture.completedFuture(null);
                 });
+    }
+
+    /** Returns a view whose commits a test decides. Closing it leaves this key space open. */
+    public RegionKeySpace interceptedBy(CommitInterceptor ofTest) {
+        RegionKeySpace view = new RegionKeySpace(client, location, status, failure, warning, instances, () -> {});
+        view.interceptor = ofTest;
+        return view;
     }
 
     private RegionKeySpace(
@@ -115,7 +125,7 @@ public final class RegionKeySpace implements KeySpace {
         if (stopped != null) {
             throw stopped;
         }
-        return new RegionKeyTransaction(client.begin(isolation(mode)), mode, scope);
+        return new RegionKeyTransaction(client.begin(isolation(mode)), mode, scope, interceptor);
     }
 
     /** The modules engine and region do not depend on each other, so each of them has its own enum. */

@@ -34,11 +34,15 @@ final class RegionKeyTransaction implements KeyTransaction {
     private final Transaction transaction;
     private final TransactionMode mode;
     private final KeyScope scope;
+    /** Null outside of tests. */
+    private final CommitInterceptor interceptor;
+
     private final MeasuredCalls calls = new MeasuredCalls();
     /** Why the last statement could not read the newest versions; null if it could. */
     private ReadObstacle obstacle;
 
-    RegionKeyTransaction(Transaction transaction, TransactionMode mode, KeyScope scope) {
+    RegionKeyTransaction(Transaction transaction, TransactionMode mode, KeyScope scope, CommitInterceptor interceptor) {
+        this.interceptor = interceptor;
         this.scope = scope;
         this.transaction = transaction;
         this.mode = mode;
@@ -360,6 +364,17 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public void commit() {
+        if (interceptor != null
+                && calls.isOfSession()
+                && transaction.hasWrites()
+                && !transaction.buffer().changesCatalog()) {
+            interceptor.intercept(this::commitNow, this::rollback);
+        } else {
+            commitNow();
+        }
+    }
+
+    private void commitNow() {
         // A single statement in autocommit mode holds no locks before its commit, so it waits for the locks of other
         // transactions here.
         boolean writes = transaction.hasWrites();

@@ -3,8 +3,10 @@ package org.flotilladb.engine.factory;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.DatabaseImage;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.DatabaseOpener;
+import org.flotilladb.engine.internal.backup.CopiedKeys;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /** Opens the databases of a key space. The driver and the server call it. Safe for many threads. */
@@ -24,6 +26,11 @@ public final class SqlDatabases {
     /** Announces a call of {@link #open}, whose first preparations then run next to the start of the key space. */
     public static void preload() {
         DatabaseOpener.preload();
+    }
+
+    /** Copies a database. A closed one has given back the values of sequences that it has not used. */
+    public static DatabaseImage image(KeySpace keySpace, String name) {
+        return CopiedKeys.of(keySpace, name);
     }
 
     /** Returns the names of all databases of a key space, the oldest first. */

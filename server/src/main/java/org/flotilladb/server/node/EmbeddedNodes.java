@@ -136,11 +136,16 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
     }
 
     private static StoreSettings settings(int nodeId, List<String> addresses, long regionSplitBytes) {
+        return embedded(StoreSettings.of(nodeId, addresses, GroupSettings.DEFAULT, true), regionSplitBytes);
+    }
+
+    /** Adds the sizes for Stores that share the process of an application. */
+    public static StoreSettings embedded(StoreSettings settings, long regionSplitBytes) {
         SplitSettings splits =
                 regionSplitBytes == 0 ? SplitSettings.EMBEDDED : SplitSettings.EMBEDDED.withMaxBytes(regionSplitBytes);
-        return StoreSettings.of(nodeId, addresses, GroupSettings.DEFAULT, true)
-                .withSplits(splits)
-                .withLogs(LogSettings.ofMemory(MemoryBudget.logBytes() / addresses.size()))
+        return settings.withSplits(splits)
+                .withLogs(LogSettings.ofMemory(
+                        MemoryBudget.logBytes() / settings.nodeAddresses().size()))
                 .withBlocks(MemoryBudget.BLOCKS)
                 .withPlacement(PlacementSettings.newBuilder()
                         .setRetentionMs(RETENTION_MS)

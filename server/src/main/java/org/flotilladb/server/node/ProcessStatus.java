@@ -11,7 +11,7 @@ import org.flotilladb.region.store.Store;
 public final class ProcessStatus {
     private ProcessStatus() {}
 
-    static NodeStatusResponse of(Store store) {
+    public static NodeStatusResponse of(Store store) {
         long[] regions = store.regionsAndLeaders();
         long cpuMs = 0;
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {

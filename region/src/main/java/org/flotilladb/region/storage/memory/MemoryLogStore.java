@@ -11,7 +11,17 @@ import org.flotilladb.region.runtime.StorageException;
 /** Raft logs in memory, for databases without a disk. A sync is only counted. */
 public final class MemoryLogStore implements LogStore {
     private final TreeMap<Long, Log> logs = new TreeMap<>();
+    private final Runnable onSync;
     private long syncs;
+
+    public MemoryLogStore() {
+        this(() -> {});
+    }
+
+    /** @param onSync takes the time that a disk would need */
+    public MemoryLogStore(Runnable onSync) {
+        this.onSync = onSync;
+    }
 
     @Override
     public synchronized List<Long> groups() {
@@ -61,12 +71,15 @@ public final class MemoryLogStore implements LogStore {
     }
 
     @Override
-    public synchronized void write(LogBatch batch, boolean sync) {
-        for (Runnable change : ((Batch) batch).changes) {
-            change.run();
+    public void write(LogBatch batch, boolean sync) {
+        synchronized (this) {
+            for (Runnable change : ((Batch) batch).changes) {
+                change.run();
+            }
+            syncs += sync ? 1 : 0;
         }
         if (sync) {
-            syncs++;
+            onSync.run();
         }
     }
 

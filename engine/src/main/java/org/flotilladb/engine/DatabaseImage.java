@@ -1,0 +1,9 @@
+package org.flotilladb.engine;
+
+import org.flotilladb.engine.keyspace.KeySpace;
+
+/** The content of a database at one moment, in the heap. Immutable. */
+public interface DatabaseImage {
+    /** Creates a database with this content. Nobody else may use the name meanwhile. */
+    void writeTo(KeySpace keySpace, String name);
+}
