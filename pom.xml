@@ -69,6 +69,8 @@
     <flyway.version>11.7.2</flyway.version>
     <liquibase.version>4.31.1</liquibase.version>
     <spring-boot.version>4.0.7</spring-boot.version>
+    <!-- That of this Spring Boot. -->
+    <spring.version>7.0.8</spring.version>
     <micrometer.version>1.17.2</micrometer.version>
     <smallrye-config.version>3.16.0</smallrye-config.version>
     <asm.version>9.9.1</asm.version>
@@ -133,6 +135,9 @@
       <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-core</artifactId><version>${flyway.version}</version></dependency>
       <dependency><groupId>org.liquibase</groupId><artifactId>liquibase-core</artifactId><version>${liquibase.version}</version></dependency>
       <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><version>${spring-boot.version}</version></dependency>
+      <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><version>${spring.version}</version></dependency>
+      <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><version>${spring.version}</version></dependency>
+      <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><version>${smallrye-config.version}</version></dependency>
       <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>

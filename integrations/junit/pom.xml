@@ -18,10 +18,13 @@
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>org.flotilladb</groupId>
-      <artifactId>flotilla</artifactId>
-    </dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId></dependency>
+    <!-- The project of the tests chooses these versions. -->
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><scope>provided</scope><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><scope>provided</scope><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><scope>provided</scope><optional>true</optional></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

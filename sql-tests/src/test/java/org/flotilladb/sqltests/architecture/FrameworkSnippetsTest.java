@@ -9,24 +9,33 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The applications in bundle/src/test run the snippets of docs/frameworks.md. This test keeps the page equal to them. */
+/** Applications outside the build run the snippets of some pages. This test keeps the pages equal to them. */
 class FrameworkSnippetsTest {
     private static final Pattern SNIPPET = Pattern.compile("(?s)```\\w+\n(.*?)```");
 
-    @Test
-    void eachSnippetIsPartOfATestedApplication() throws IOException {
+    @ParameterizedTest
+    @CsvSource({
+        "frameworks.md, bundle/src/test",
+        "testing.md, integrations/junit/src/test examples/ships-log/src/test",
+        "testcontainers.md, integrations/testcontainers/src/test"
+    })
+    void eachSnippetIsPartOfATestedApplication(String page, String folders) throws IOException {
         Path root = Path.of(System.getProperty("flotilla.root"));
         StringBuilder sources = new StringBuilder();
-        try (Stream<Path> files = Files.walk(root.resolve("bundle/src/test"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (!root.relativize(file).toString().contains("target")) {
-                    sources.append(withoutSpaces(Files.readString(file)));
+        for (String folder : folders.split(" ")) {
+            try (Stream<Path> files = Files.walk(root.resolve(folder))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    if (!root.relativize(file).toString().contains("target")) {
+                        sources.append(withoutSpaces(Files.readString(file)));
+                    }
                 }
             }
         }
-        List<String> snippets = SNIPPET.matcher(Files.readString(root.resolve("docs/frameworks.md")))
+        List<String> snippets = SNIPPET.matcher(
+                        Files.readString(root.resolve("docs").resolve(page)))
                 .results()
                 .map(snippet -> snippet.group(1))
                 .toList();

@@ -248,6 +248,8 @@ class ModuleDependencyTest {
                 "console",
                 "cli",
                 "bundle",
+                "integrations/junit",
+                "integrations/testcontainers",
                 "sql-tests")) {
             String pom = Files.readString(root().resolve(module).resolve("pom.xml"));
             String own = pom.substring(pom.indexOf("</parent>"));

@@ -1,0 +1,63 @@
+package harbor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.flotilladb.junit.CommitFault;
+import org.flotilladb.junit.FlotillaTest;
+import org.flotilladb.junit.TestCluster;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.context.jdbc.Sql;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The URL is that of production, whose variables are unset. */
+@SpringBootTest(properties = "spring.datasource.url=jdbc:flotilla:node:${HARBOR_DATA};MODE=PostgreSQL")
+@FlotillaTest(scripts = "more-boats.sql")
+class OwnDatabaseTest {
+    private static final Set<Long> BERTHS = new HashSet<>();
+
+    private final Boats boats;
+    private final JdbcTemplate jdbc;
+
+    @Autowired
+    OwnDatabaseTest(Boats boats, DataSource database) {
+        this.boats = boats;
+        this.jdbc = new JdbcTemplate(database);
+    }
+
+    @RepeatedTest(3)
+    void eachTestBeginsAfterMigrationsAndScriptsInAllThreads(DataSource own) {
+        assertEquals(3, CompletableFuture.supplyAsync(() -> boats.save(new Boat("Cora", null)).id).join());
+        assertEquals(3, new JdbcTemplate(own).queryForObject("SELECT COUNT(*) FROM boat", Integer.class));
+        assertEquals("PostgreSQL", jdbc.queryForObject("SELECT setting_value FROM information_schema.settings WHERE setting_name = 'MODE'", String.class));
+        assertTrue(BERTHS.add(jdbc.queryForObject("SELECT NEXT VALUE FOR berth", Long.class)), "a sequence has begun again");
+    }
+
+    @Test
+    void repositorySeesTheConflictOfItsCommit(TestCluster cluster) {
+        cluster.failNextCommit(CommitFault.CONFLICT);
+        assertThrows(ConcurrencyFailureException.class, () -> boats.save(new Boat("Cora", null)));
+        assertEquals(2, boats.count());
+    }
+
+    @Nested
+    class WithListenersOfSpring {
+        @Test
+        @Transactional
+        @Sql(statements = "DELETE FROM boat WHERE name = 'Ada'")
+        void transactionAndScriptUseTheDatabaseOfTheTest() {
+            assertEquals(1, boats.count());
+        }
+    }
+}

@@ -1,0 +1,2 @@
+INSERT INTO boat (name, version) VALUES ('Bea', 0);
+CREATE SEQUENCE berth;

@@ -1,0 +1,159 @@
+package org.flotilladb.junit;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import javax.sql.DataSource;
+import org.flotilladb.server.node.testing.DisposableDatabase;
+import org.flotilladb.server.node.testing.DisposableDatabase.Template;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+
+/**
+ * The DataSource of a Spring context that outlives its tests. The context starts on the template, so its migrations run once. Each test then
+ * has a copy. The threads of an application do not know their test, so the tests of one context run one after the other.
+ */
+final class ContextDatabases extends DelegatingDataSource implements AutoCloseable {
+    private record SequenceName(String schema, String name) {}
+
+    private final TemplateRecipe recipe;
+    private final int nodes;
+    private final ReentrantLock turn = new ReentrantLock();
+
+    /** Hibernate keeps blocks of values from one test to the next, and would get them a second time from a sequence that began again. */
+    private final Map<SequenceName, Long> nextValues = new HashMap<>();
+
+    /** Null after the start of the context. */
+    private @Nullable DisposableDatabase starting;
+
+    private @Nullable Template template;
+    private @Nullable RuntimeException failure;
+
+    /** Between tests it is null until the application asks for a connection. */
+    private @Nullable TestCluster current;
+
+    ContextDatabases(TemplateRecipe recipe, int nodes, String applicationUrl) throws SQLException {
+        this.recipe = recipe;
+        this.nodes = nodes;
+        starting = recipe.begin(applicationUrl);
+        current = new TestCluster(starting);
+    }
+
+    @Override
+    public synchronized DataSource getTargetDataSource() {
+        try {
+            return (current != null ? current : open(1)).dataSource();
+        } catch (SQLException e) {
+            throw new IllegalStateException("The database of the test cannot be opened: " + e.getMessage(), e);
+        }
+    }
+
+    /** Makes the template, unless an earlier test has. */
+    void contextStarted() throws SQLException {
+        turn.lock();
+        try {
+            DisposableDatabase database = starting;
+            starting = null;
+            if (database != null) {
+                finish(database);
+            }
+            if (failure != null) {
+                throw failure;
+            }
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private synchronized void finish(DisposableDatabase database) throws SQLException {
+        current = null;
+        try {
+            template = recipe.finish(database);
+        } catch (RuntimeException e) {
+            failure = e;
+        }
+    }
+
+    /** {@link #testEnded} must follow, also after an exception. */
+    TestCluster testBegins() throws SQLException, InterruptedException {
+        contextStarted();
+        turn.lockInterruptibly();
+        synchronized (this) {
+            closeCurrent();
+            return open(nodes);
+        }
+    }
+
+    void testEnded() throws SQLException {
+        if (turn.isHeldByCurrentThread()) {
+            try {
+                closeCurrent();
+            } finally {
+                turn.unlock();
+            }
+        }
+    }
+
+    private TestCluster open(int size) throws SQLException {
+        if (template == null) {
+            throw new SQLException("The database of the context is closed, or its setup has failed.", "08003", failure);
+        }
+        TestCluster opened = new TestCluster(template.copy(size));
+        current = opened;
+        try (Connection connection = opened.dataSource().getConnection();
+                Statement statement = connection.createStatement()) {
+            for (Map.Entry<SequenceName, Long> sequence : sequences(statement).entrySet()) {
+                Long next = nextValues.getOrDefault(sequence.getKey(), sequence.getValue());
+                if (!next.equals(sequence.getValue())) {
+                    statement.execute(
+                            "ALTER SEQUENCE " + quoted(sequence.getKey().schema()) + "."
+                                    + quoted(sequence.getKey().name()) + " RESTART WITH " + next);
+                }
+            }
+        }
+        return opened;
+    }
+
+    private synchronized void closeCurrent() throws SQLException {
+        TestCluster ended = current;
+        current = null;
+        if (ended != null) {
+            ended.mend();
+            try (Connection connection = ended.dataSource().getConnection();
+                    Statement statement = connection.createStatement()) {
+                nextValues.putAll(sequences(statement));
+            } finally {
+                ended.close();
+            }
+        }
+    }
+
+    /** Those of identity columns are not listed, and an exhausted one has no next value. */
+    private static Map<SequenceName, Long> sequences(Statement statement) throws SQLException {
+        Map<SequenceName, Long> sequences = new HashMap<>();
+        try (ResultSet rows = statement.executeQuery(
+                "SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, BASE_VALUE FROM INFORMATION_SCHEMA.SEQUENCES WHERE BASE_VALUE IS NOT NULL")) {
+            while (rows.next()) {
+                sequences.put(new SequenceName(rows.getString(1), rows.getString(2)), rows.getLong(3));
+            }
+        }
+        return sequences;
+    }
+
+    private static String quoted(String name) {
+        return '"' + name.replace("\"", "\"\"") + '"';
+    }
+
+    @Override
+    public synchronized void close() throws SQLException {
+        template = null;
+        if (current != null) {
+            current.close();
+            current = null;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package org.flotilladb.junit;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.MergedContextConfiguration;
+
+/** Replaces the DataSource of a context by {@link ContextDatabases}. Spring shares a context between classes with equal customizers. */
+record SpringDatabaseCustomizer(TemplateRecipe recipe, int nodes) implements ContextCustomizer {
+    private static final String REPLACER = "flotillaTestDataSourceReplacer";
+
+    @Override
+    public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+        ConfigurableEnvironment environment = context.getEnvironment();
+        // A test slice would replace the DataSource again.
+        environment
+                .getPropertySources()
+                .addFirst(new MapPropertySource("flotillaTest", Map.of("spring.test.database.replace", "NONE")));
+        // As a bean it runs after the configuration classes are read, so it sees their DataSources.
+        ((BeanDefinitionRegistry) context.getBeanFactory())
+                .registerBeanDefinition(
+                        REPLACER, new RootBeanDefinition(Replacer.class, () -> new Replacer(this, environment)));
+    }
+
+    private record Replacer(SpringDatabaseCustomizer test, ConfigurableEnvironment environment)
+            implements BeanDefinitionRegistryPostProcessor {
+        @Override
+        public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
+            String name = nameToReplace((ConfigurableListableBeanFactory) registry);
+            if (registry.containsBeanDefinition(name)) {
+                registry.removeBeanDefinition(name);
+            }
+            RootBeanDefinition databases = new RootBeanDefinition(ContextDatabases.class, this::open);
+            databases.setPrimary(true);
+            registry.registerBeanDefinition(name, databases);
+        }
+
+        private ContextDatabases open() {
+            // Unlike getProperty(), this accepts placeholders that only production sets.
+            String url = environment.resolvePlaceholders("${spring.datasource.url:}");
+            try {
+                return new ContextDatabases(test.recipe(), test.nodes(), url);
+            } catch (SQLException e) {
+                throw new IllegalStateException("The database of the test cannot be opened: " + e.getMessage(), e);
+            }
+        }
+
+        private static String nameToReplace(ConfigurableListableBeanFactory beans) {
+            List<String> names = List.of(beans.getBeanNamesForType(DataSource.class, true, false));
+            if (names.size() <= 1) {
+                return names.isEmpty() ? "dataSource" : names.get(0);
+            }
+            return names.stream()
+                    .filter(name -> beans.containsBeanDefinition(name)
+                            && beans.getBeanDefinition(name).isPrimary())
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new IllegalStateException("@FlotillaTest replaces one DataSource, and the application has "
+                                    + names + ": mark one with @Primary."));
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package org.flotilladb.junit;
+
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.test.context.ContextConfigurationAttributes;
+import org.springframework.test.context.ContextCustomizer;
+import org.springframework.test.context.ContextCustomizerFactory;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestContextAnnotationUtils;
+import org.springframework.test.context.TestExecutionListener;
+
+/** Connects {@link FlotillaTest} to the tests of Spring, which finds this class in spring.factories. Without Spring nothing loads it. */
+final class SpringTestSupport implements ContextCustomizerFactory, TestExecutionListener, Ordered {
+    /** After the listener that closes dirty contexts, and before those for transactions (4000) and for {@code @Sql} (5000). */
+    private static final int ORDER = 3500;
+
+    private static final String DATABASES = "org.flotilladb.junit.databases";
+
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+
+    @Override
+    public @Nullable ContextCustomizer createContextCustomizer(
+            Class<?> type, List<ContextConfigurationAttributes> attributes) {
+        FlotillaTest test = TestContextAnnotationUtils.findMergedAnnotation(type, FlotillaTest.class);
+        return test == null ? null : new SpringDatabaseCustomizer(TemplateRecipe.of(test), test.nodes());
+    }
+
+    @Override
+    public void prepareTestInstance(TestContext test) throws SQLException {
+        if (isOurs(test)) {
+            databases(test).contextStarted();
+        }
+    }
+
+    @Override
+    public void beforeTestMethod(TestContext test) throws SQLException, InterruptedException {
+        if (isOurs(test)) {
+            ContextDatabases databases = databases(test);
+            test.setAttribute(DATABASES, databases);
+            FlotillaExtension.OF_SPRING.set(databases.testBegins());
+        }
+    }
+
+    @Override
+    public void afterTestMethod(TestContext test) throws SQLException {
+        FlotillaExtension.OF_SPRING.remove();
+        if (test.removeAttribute(DATABASES) instanceof ContextDatabases databases) {
+            databases.testEnded();
+        }
+    }
+
+    private static boolean isOurs(TestContext test) {
+        return TestContextAnnotationUtils.hasAnnotation(test.getTestClass(), FlotillaTest.class);
+    }
+
+    /** A library may have wrapped the bean. */
+    private static ContextDatabases databases(TestContext test) throws SQLException {
+        return test.getApplicationContext().getBean(DataSource.class).unwrap(ContextDatabases.class);
+    }
+}

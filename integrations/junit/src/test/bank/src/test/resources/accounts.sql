@@ -1,0 +1,1 @@
+INSERT INTO account VALUES (1, 100), (2, 0);

@@ -1,0 +1,8 @@
+CREATE TABLE account (id INT PRIMARY KEY, balance BIGINT NOT NULL CHECK (balance >= 0));
+CREATE TABLE transfer (id UUID PRIMARY KEY);
+CREATE TABLE note (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, account INT REFERENCES account, text CLOB);
+CREATE SEQUENCE ticket;
+CREATE VIEW total AS SELECT SUM(balance) AS amount FROM account;
+INSERT INTO account VALUES (1, 100), (2, 0);
+INSERT INTO note (account, text) VALUES (1, REPEAT('ä', 100000));
+CALL NEXT VALUE FOR ticket;
