@@ -2,7 +2,11 @@ package shipslog;
 
 import java.time.OffsetDateTime;
 import java.util.List;
+import java.util.UUID;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.TransientDataAccessException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -15,6 +19,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping("/api")
 class LogController {
     private static final int MAX_TEXT_CHARS = 200;
+    private static final int MAX_ATTEMPTS = 3;
 
     record Entry(long id, String text, OffsetDateTime writtenAt, int writtenBy) {}
 
@@ -42,9 +47,26 @@ class LogController {
     void write(@RequestBody Text entry) {
         String text = entry.text() == null ? "" : entry.text().strip();
         if (!text.isEmpty()) {
-            sql.sql("INSERT INTO entry (text, written_by) VALUES (?, ?)")
-                    .params(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)), instance)
-                    .update();
+            insertOnce(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)));
+        }
+    }
+
+    /** When a leader dies, nobody may know whether a commit has succeeded. The unique column answers this at the next attempt. */
+    private void insertOnce(String text) {
+        UUID request = UUID.randomUUID();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                sql.sql("INSERT INTO entry (text, written_by, request) VALUES (?, ?, ?)")
+                        .params(text, instance, request)
+                        .update();
+                return;
+            } catch (DuplicateKeyException e) {
+                return;
+            } catch (TransientDataAccessException | DataAccessResourceFailureException e) {
+                if (attempt == MAX_ATTEMPTS) {
+                    throw e;
+                }
+            }
         }
     }
 
