@@ -1,5 +1,5 @@
 # The image of a node and of the command line, built from the release archive. The last argument is the directory with the archive:
-#   mvn -Prelease package
+#   mvn -Prelease -DskipTests package
 #   docker build -t flotilla -f packaging/Dockerfile server/target
 ARG JAVA_IMAGE=eclipse-temurin:17-jre
 FROM $JAVA_IMAGE

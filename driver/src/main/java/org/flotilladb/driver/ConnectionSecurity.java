@@ -12,7 +12,7 @@ import org.flotilladb.proto.tls.CertificateException;
 import org.flotilladb.proto.tls.CertificateFiles;
 import org.flotilladb.proto.tls.TlsCertificates;
 
-/** Reads the certificates and the user of a URL. */
+/** Reads the certificates, the user and the address map of a URL. */
 final class ConnectionSecurity {
     private ConnectionSecurity() {}
 
@@ -36,7 +36,7 @@ final class ConnectionSecurity {
     /** @throws SQLException if a file is missing or invalid */
     static ClientSecurity of(JdbcUrl url) throws SQLException {
         if (!isEncrypted(url)) {
-            return ClientSecurity.NONE;
+            return new ClientSecurity(null, null, url.addressMap());
         }
         String directory = url.text(UrlSetting.CERTS);
         String authority = url.text(UrlSetting.CA);
@@ -54,7 +54,8 @@ final class ConnectionSecurity {
         try {
             return new ClientSecurity(
                     new TlsCertificates(files(url), url.hosts()),
-                    new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)));
+                    new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)),
+                    url.addressMap());
         } catch (CertificateException e) {
             throw UrlSettings.error(e.getMessage());
         }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.flotilladb.proto.tls.CertificateFiles;
@@ -201,7 +202,30 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                 && settings.getOrDefault(UrlSetting.USER, "").isEmpty()) {
             settings.put(UrlSetting.USER, CertificateFiles.clientName(Path.of(settings.get(UrlSetting.CERTS))));
         }
+        // An invalid map fails now, with the whole URL in the message.
+        addressMap(url, settings);
         return new JdbcUrl(Kind.CLUSTER, name, null, hosts(url, hostList), settings);
+    }
+
+    /** Returns the reachable addresses of nodes by their advertised ones. */
+    Map<String, String> addressMap() throws SQLException {
+        return addressMap(plain(), settings);
+    }
+
+    private static Map<String, String> addressMap(String url, Map<UrlSetting, String> settings) throws SQLException {
+        Map<String, String> map = new TreeMap<>();
+        String pairs = settings.getOrDefault(UrlSetting.ADDRESS_MAP, "");
+        for (String pair : pairs.isEmpty() ? new String[0] : pairs.split(",", -1)) {
+            String[] sides = pair.split("=", -1);
+            if (sides.length != 2 || sides[0].isBlank() || sides[1].isBlank()) {
+                throw malformed(url, "'" + pair + "' in ADDRESS_MAP is not a pair such as db1:7411=localhost:17411");
+            }
+            String advertised = hostAndPort(url, sides[0].trim());
+            if (map.put(advertised, hostAndPort(url, sides[1].trim())) != null) {
+                throw malformed(url, "ADDRESS_MAP has " + advertised + " twice: keep one of the pairs");
+            }
+        }
+        return map;
     }
 
     private static List<String> hosts(String url, String list) throws SQLException {

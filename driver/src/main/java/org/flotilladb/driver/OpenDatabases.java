@@ -143,12 +143,13 @@ final class OpenDatabases {
 
     /**
      * Only connections with the same credentials share the network connections to a cluster that requires a login. The nodes check the first
-     * of them, and the database checks for each one that its user and password are still valid.
+     * of them, and the database checks for each one that its user and password are still valid. With another address map, the same
+     * addresses may be those of another cluster.
      */
     private static String key(JdbcUrl url) {
-        return ConnectionSecurity.isEncrypted(url)
-                ? url.plain() + ";" + ConnectionSecurity.credentials(url)
-                : url.plain();
+        String map = url.text(UrlSetting.ADDRESS_MAP);
+        String key = map.isEmpty() ? url.plain() : url.plain() + ";" + map;
+        return ConnectionSecurity.isEncrypted(url) ? key + ";" + ConnectionSecurity.credentials(url) : key;
     }
 
     /** @param onClose runs after the connection was closed */

@@ -53,6 +53,11 @@ enum UrlSetting {
             "Where the [session](sessions.md) runs. By default in the `CLIENT`, and at a `NODE` for users without `ADMIN` in a cluster with certificates",
             "CLIENT",
             "NODE"),
+    ADDRESS_MAP(
+            Scope.REMOTE,
+            Type.TEXT,
+            "",
+            "For nodes behind [forwarded ports](deployment.md#forwarded-ports): pairs `advertised:port=reachable:port`, separated by commas"),
     SERVE_SESSIONS(
             Scope.NODE, Type.FLAG, "FALSE", "The node runs [sessions](sessions.md) for clients in other processes"),
     CERTS(

@@ -2,8 +2,10 @@ package org.flotilladb.driver.keyspace;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -126,11 +128,14 @@ public final class ClusterKeySpaces {
         }
     }
 
-    /** Other machines can reach a cluster with certificates, or with another address than a loopback address. */
+    /** Other machines can reach a cluster with certificates, or with another address than a loopback address, also behind a forwarded port. */
     private static boolean isProtected(List<String> hosts, ClientSecurity security) {
+        Map<String, String> mapped = security.addressMap();
         return security.certificates() != null
-                || !LOOPBACK.containsAll(
-                        hosts.stream().map(ClusterKeySpaces::host).toList());
+                || !Stream.of(hosts, mapped.keySet(), mapped.values())
+                        .flatMap(Collection::stream)
+                        .map(ClusterKeySpaces::host)
+                        .allMatch(LOOPBACK::contains);
     }
 
     private static String host(String address) {

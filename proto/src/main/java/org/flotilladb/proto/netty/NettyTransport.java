@@ -140,6 +140,11 @@ public final class NettyTransport implements MessageTransport {
         return ids.incrementAndGet();
     }
 
+    /** The address to connect to for a node. */
+    String mapped(String address) {
+        return security.addressMap().getOrDefault(address, address);
+    }
+
     /** Encrypts a new connection, if this transport has certificates. */
     void encrypt(Channel channel, String host, int port) {
         if (security.certificates() != null) {

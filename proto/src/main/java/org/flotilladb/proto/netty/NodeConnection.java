@@ -172,7 +172,9 @@ final class NodeConnection {
     }
 
     private Failure noConnection(Failure why) {
-        return new Failure(Failure.Kind.NOT_SENT, "no connection to " + address + ": " + why.message());
+        String mapped = transport.mapped(address);
+        String way = mapped.equals(address) ? "" : " (mapped to " + mapped + ")";
+        return new Failure(Failure.Kind.NOT_SENT, "no connection to " + address + ": " + why.message() + way);
     }
 
     private void write(Channel channel, PendingRequest one) {
@@ -222,7 +224,7 @@ final class NodeConnection {
         }
         try {
             Future<List<InetSocketAddress>> resolved =
-                    names.getResolver(transport.threads().group().next()).resolveAll(target());
+                    names.getResolver(transport.threads().group().next()).resolveAll(target(transport.mapped(address)));
             resolved.addListener(done -> {
                 if (done.isSuccess()) {
                     // The addresses may be those of several nodes, and one of them may accept connections without being
@@ -254,7 +256,7 @@ final class NodeConnection {
     }
 
     /** Not resolved: the caller must not block, and the node may have changed its address. */
-    private InetSocketAddress target() {
+    private static InetSocketAddress target(String address) {
         int colon = address.lastIndexOf(':');
         String host = address.substring(0, Math.max(0, colon));
         boolean brackets = host.startsWith("[") && host.endsWith("]");
@@ -288,7 +290,7 @@ final class NodeConnection {
                 .handler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        InetSocketAddress target = target();
+                        InetSocketAddress target = target(address);
                         transport.encrypt(channel, target.getHostString(), target.getPort());
                         FrameCodec.addTo(channel.pipeline());
                         channel.pipeline().addLast(new ResponseReader(transport, NodeConnection.this, address));

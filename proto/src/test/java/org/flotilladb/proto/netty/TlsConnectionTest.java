@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -98,6 +99,20 @@ class TlsConnectionTest {
             assertContains(
                     "authority that this side does not trust",
                     request(server, "localhost", clientOf(new TestAuthority("foreign"), "correct")));
+        }
+    }
+
+    @Test
+    void certificateOfMappedNodeMustMatchItsAdvertisedAddress() throws Exception {
+        try (NettyServer server = serve(node("db1.invalid", YEAR))) {
+            String port = ":" + server.address().getPort();
+            ClientSecurity direct = clientOf(authority, "correct");
+            ClientSecurity mapped = new ClientSecurity(
+                    direct.certificates(),
+                    direct.credentials(),
+                    Map.of("db1.invalid" + port, "127.0.0.1" + port, "db2.invalid" + port, "127.0.0.1" + port));
+            assertEquals("accepted", request(server, "db1.invalid", mapped));
+            assertContains("for another host", request(server, "db2.invalid", mapped));
         }
     }
 
