@@ -18,10 +18,9 @@
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>org.flotilladb</groupId>
-      <artifactId>flotilla</artifactId>
-    </dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-jdbc</artifactId></dependency>
+    <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

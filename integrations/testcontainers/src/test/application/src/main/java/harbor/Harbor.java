@@ -1,0 +1,6 @@
+package harbor;
+
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+
+@SpringBootApplication
+public class Harbor {}

@@ -1,0 +1,1 @@
+CREATE TABLE boats (name VARCHAR(40) PRIMARY KEY);
