@@ -53,7 +53,7 @@ final class ConnectionSecurity {
         }
         try {
             return new ClientSecurity(
-                    new TlsCertificates(files(url), url.hosts()),
+                    new TlsCertificates(files(url), url.advertisedHosts()),
                     new LoginCredentials(url.name(), user, password, DatabaseUsers.passwordHash(user, password)),
                     url.addressMap());
         } catch (CertificateException e) {

@@ -96,7 +96,7 @@ public final class DatabaseAccess {
 
     /** Returns the addresses {@code HOST:PORT} in the URL of a cluster; empty for other URLs. */
     public static List<String> hosts(String url) throws SQLException {
-        return accepts(url) ? JdbcUrl.parse(url, null).hosts() : List.of();
+        return accepts(url) ? JdbcUrl.parse(url, null).advertisedHosts() : List.of();
     }
 
     /**

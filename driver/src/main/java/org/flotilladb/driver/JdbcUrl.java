@@ -207,6 +207,16 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         return new JdbcUrl(Kind.CLUSTER, name, null, hosts(url, hostList), settings);
     }
 
+    /** Returns the hosts, with the advertised address for a forwarded one. A node with two addresses would count twice for a majority. */
+    List<String> advertisedHosts() throws SQLException {
+        Map<String, String> map = addressMap();
+        Map<String, String> advertised = new TreeMap<>();
+        map.forEach((node, reachable) -> advertised.putIfAbsent(reachable, node));
+        return hosts.stream()
+                .map(host -> map.containsKey(host) ? host : advertised.getOrDefault(host, host))
+                .toList();
+    }
+
     /** Returns the reachable addresses of nodes by their advertised ones. */
     Map<String, String> addressMap() throws SQLException {
         return addressMap(plain(), settings);

@@ -74,7 +74,7 @@ final class NodeSessions {
         long firstTimeoutMs = ClusterNetwork.firstTimeoutMs(timeoutMs, loginTimeoutSeconds);
         synchronized (shared) {
             if (shared.cluster == null) {
-                shared.cluster = new SessionCluster(url.hosts(), ConnectionSecurity.of(url), firstTimeoutMs);
+                shared.cluster = new SessionCluster(url.advertisedHosts(), ConnectionSecurity.of(url), firstTimeoutMs);
             }
         }
         shared.isOnlyWay |= !url.settings().containsKey(UrlSetting.SQL_AT);

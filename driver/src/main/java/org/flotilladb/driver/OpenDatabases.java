@@ -386,7 +386,7 @@ final class OpenDatabases {
                                 url.flag(UrlSetting.IFEXISTS));
             case CLUSTER ->
                 ClusterKeySpaces.connect(
-                        url.hosts(),
+                        url.advertisedHosts(),
                         ConnectionSecurity.of(url),
                         url.number(UrlSetting.OPERATION_TIMEOUT_MS),
                         loginTimeoutSeconds);

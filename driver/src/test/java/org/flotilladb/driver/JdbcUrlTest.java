@@ -98,6 +98,15 @@ class JdbcUrlTest {
     }
 
     @Test
+    void forwardedHostStandsForItsNode() throws SQLException {
+        JdbcUrl url = parse("//localhost:1,db2,db3/x;ADDRESS_MAP=db1=localhost:1, db2:7411 = [::1]:2");
+        assertEquals(Map.of("db1:7411", "localhost:1", "db2:7411", "[::1]:2"), url.addressMap());
+        assertEquals(List.of("db1:7411", "db2:7411", "db3:7411"), url.advertisedHosts());
+        // Tools tell databases apart by this URL, and nodes in different containers advertise the same address.
+        assertEquals("jdbc:flotilla://localhost:1,db2:7411,db3:7411/x", url.plain());
+    }
+
+    @Test
     void nodeUrlHasNodeSettings() throws SQLException {
         JdbcUrl url = parse("node:./n1;LISTEN=127.0.0.1;JOIN=127.0.0.1:7412,127.0.0.1:7413");
         assertEquals(Kind.NODE, url.kind());
