@@ -12,7 +12,6 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.testcontainers.junit.jupiter.Container;
 import org.testcontainers.junit.jupiter.Testcontainers;
 
-// The pool of the context would otherwise outlive the container.
 @DirtiesContext
 @SpringBootTest
 @Testcontainers
