@@ -58,10 +58,10 @@ public class FlotillaContainer extends JdbcDatabaseContainer<FlotillaContainer> 
                 .withHealthcheck(new HealthCheck().withTest(List.of("NONE"))));
     }
 
-    /** @param count 1, 3 or 5. Three nodes continue while one is stopped, five while two are */
+    /** @param count 1 or 3. Three nodes continue while one is stopped */
     public FlotillaContainer withNodes(int count) {
-        if (count != 1 && count != 3 && count != 5) {
-            throw new IllegalArgumentException("A container has 1, 3 or 5 nodes, not " + count + ".");
+        if (count != 1 && count != 3) {
+            throw new IllegalArgumentException("A container has 1 or 3 nodes, not " + count + ".");
         }
         if (getContainerId() != null) {
             throw new IllegalStateException("The container runs already: call withNodes before start().");
@@ -234,7 +234,8 @@ public class FlotillaContainer extends JdbcDatabaseContainer<FlotillaContainer> 
     // The getter is the only way to the value of withStartupTimeoutSeconds.
     @SuppressWarnings("deprecation")
     private void runScript(String arguments) {
-        int timeoutSeconds = getStartupTimeoutSeconds();
+        // For the command timeout, 0 means no limit.
+        int timeoutSeconds = Math.max(1, getStartupTimeoutSeconds());
         try {
             int code = execInContainer(("timeout " + timeoutSeconds + " " + SCRIPT + " " + arguments).split(" "))
                     .getExitCode();

@@ -37,8 +37,8 @@ public final class FlotillaContainerProvider extends JdbcDatabaseContainerProvid
             }
         });
         String nodes = url.getContainerParameters().getOrDefault("TC_NODES", "1");
-        if (!nodes.matches("[135]")) {
-            throw new IllegalArgumentException("TC_NODES must be 1, 3 or 5, it is '" + nodes + "'.");
+        if (!nodes.matches("[13]")) {
+            throw new IllegalArgumentException("TC_NODES must be 1 or 3, it is '" + nodes + "'.");
         }
         return container.withNodes(Integer.parseInt(nodes)).withReuse(url.isReusable());
     }

@@ -23,14 +23,14 @@ class ContainerSettingsTest {
 
     @Test
     void invalidUrlSaysWhatToWrite() {
-        assertFails("1, 3 or 5, it is 'two'", () -> DriverManager.getConnection("jdbc:tc:flotilla:///a?TC_NODES=two"));
+        assertFails("1 or 3, it is 'two'", () -> DriverManager.getConnection("jdbc:tc:flotilla:///a?TC_NODES=two"));
         assertFails("?KEY=VALUE", () -> DriverManager.getConnection("jdbc:tc:flotilla:///a;MODE=MySQL"));
     }
 
     @Test
     void invalidNodeSaysWhatToCall() {
         FlotillaContainer container = new FlotillaContainer();
-        assertFails("1, 3 or 5 nodes, not 2", () -> container.withNodes(2));
+        assertFails("1 or 3 nodes, not 2", () -> container.withNodes(2));
         assertFails("withNodes(3)", () -> container.stopNode(2));
         assertFails("the numbers 1 to 1", () -> container.startNode(0));
         assertFails("call start() first", () -> container.killNode(1));

@@ -172,6 +172,15 @@ class FlotillaContainerTest {
         assertStartFails("did you mean MODE?", new FlotillaContainer().withUrlParam("MODEL", "MySQL"));
     }
 
+    @Test
+    void startEndsAtItsTimeLimitIfANodeHangs() {
+        assertStartFails(
+                "took more than 1 s",
+                new FlotillaContainer()
+                        .withEnv("FLOTILLA_JAVA_OPTS", "-agentlib:jdwp=transport=dt_socket,server=y,suspend=y")
+                        .withStartupTimeoutSeconds(0));
+    }
+
     private static void assertStartFails(String words, FlotillaContainer flotilla) {
         try (flotilla) {
             Throwable failure = assertThrows(RuntimeException.class, flotilla::start);
