@@ -19,7 +19,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,8 +43,12 @@ class StructureTest {
     @Test
     void newPackagesAreNullMarked() throws IOException {
         Set<String> unmarked = new TreeSet<>();
-        sources("main").forEach(file -> unmarked.add(packageOf(file.getParent())));
-        unmarked.removeIf(name -> ModuleDependencyTest.ALL.getPackage(name).isAnnotatedWith(NullMarked.class));
+        for (Path file : sources("main")) {
+            Path info = file.resolveSibling("package-info.java");
+            if (!Files.exists(info) || !Files.readAllLines(info).contains("@NullMarked")) {
+                unmarked.add(packageOf(file.getParent()));
+            }
+        }
         Path list = root().resolve("sql-tests/src/test/resources/packages-without-null-marks.txt");
         assertEquals(
                 Files.readAllLines(list),
@@ -118,7 +121,7 @@ class StructureTest {
     /** The hand-written source files of all modules. */
     private static List<Path> sources(String kind) throws IOException {
         List<Path> files = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(root())) {
+        try (Stream<Path> modules = Stream.concat(Files.list(root()), Files.list(root().resolve("integrations")))) {
             for (Path module : modules.toList()) {
                 Path folder = module.resolve("src").resolve(kind).resolve("java");
                 if (Files.isDirectory(folder)) {
