@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.Progress;
@@ -79,34 +80,49 @@ public final class ExportCommand implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connections;
 
+    private char fieldSeparator;
+    private BooleanSupplier cancelled = () -> false;
+
     @Override
     public Integer call() throws IOException, SQLException {
         checkOptions();
-        char fieldSeparator =
-                separator != null ? FileFormat.separator(separator) : format == FileFormat.TSV ? '\t' : ',';
         try (Connection connection = connections.openExisting("export", url);
                 Statement statement = connection.createStatement()) {
-            String sql =
-                    query != null ? query : "SELECT * FROM " + table(connection).sql();
+            String sql = sql(connection);
             if (connection.isWrapperFor(DatabaseJobs.class)) {
                 statement.execute("SET LAZY_QUERY_EXECUTION TRUE");
             }
             // At this level, the subqueries of all rows read the same snapshot.
             connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             connection.setAutoCommit(false);
-            try (ResultSet result = statement.executeQuery(sql)) {
-                ResultExport export = new ResultExport(result);
-                long rows = export(export, fieldSeparator);
-                System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
-                if (export.jsonNulls() > 0) {
-                    System.err.println("Warning: the file has the JSON value null in "
-                            + Progress.counted(export.jsonNulls(), "place", "places")
-                            + " where an import reads it as NULL. CSV keeps both apart outside of arrays and rows.");
-                }
-            }
+            export(statement, sql);
             connection.rollback();
         }
         return 0;
+    }
+
+    /** Exports in the session of the shell, whose transaction and settings stay as they are. */
+    public void runWith(Statement statement, BooleanSupplier isCancelled) throws IOException, SQLException {
+        checkOptions();
+        cancelled = isCancelled;
+        export(statement, sql(statement.getConnection()));
+    }
+
+    private String sql(Connection connection) throws SQLException {
+        return query != null ? query : "SELECT * FROM " + table(connection).sql();
+    }
+
+    private void export(Statement statement, String sql) throws IOException, SQLException {
+        try (ResultSet result = statement.executeQuery(sql)) {
+            ResultExport export = new ResultExport(result);
+            long rows = export(export);
+            System.err.println("Exported " + Progress.counted(rows, "row", "rows") + ".");
+            if (export.jsonNulls() > 0) {
+                System.err.println("Warning: the file has the JSON value null in "
+                        + Progress.counted(export.jsonNulls(), "place", "places")
+                        + " where an import reads it as NULL. CSV keeps both apart outside of arrays and rows.");
+            }
+        }
     }
 
     private void checkOptions() {
@@ -137,6 +153,7 @@ public final class ExportCommand implements Callable<Integer> {
                 && !Files.isDirectory(Path.of(fileName).toAbsolutePath().getParent())) {
             throw new CliException("the directory of " + fileName + " does not exist; create it first");
         }
+        fieldSeparator = separator != null ? FileFormat.separator(separator) : format == FileFormat.TSV ? '\t' : ',';
     }
 
     private TableName table(Connection connection) throws SQLException {
@@ -144,9 +161,9 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     /** The file gets its name only when it is complete, so that a failed export cannot be taken for the table. */
-    private long export(ResultExport rows, char fieldSeparator) throws IOException, SQLException {
+    private long export(ResultExport rows) throws IOException, SQLException {
         if (fileName.equals("-")) {
-            return write(rows, new CheckedOutput(System.out), fieldSeparator);
+            return write(rows, new CheckedOutput(System.out));
         }
         Path file = Path.of(fileName);
         Path partial = Path.of(fileName + "." + ProcessHandle.current().pid() + ".partial");
@@ -157,7 +174,7 @@ public final class ExportCommand implements Callable<Integer> {
                     OutputStream out = fileName.toLowerCase(Locale.ROOT).endsWith(".gz")
                             ? new GZIPOutputStream(plain, BUFFER_BYTES)
                             : plain) {
-                count = write(rows, out, fieldSeparator);
+                count = write(rows, out);
             }
             LocalFiles.syncFile(partial);
             LocalFiles.rename(partial, file);
@@ -167,9 +184,17 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    private long write(ResultExport rows, OutputStream bytes, char fieldSeparator) throws IOException, SQLException {
-        Writer out =
-                new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder()), BUFFER_BYTES);
+    private long write(ResultExport rows, OutputStream bytes) throws IOException, SQLException {
+        Writer encoder = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder()) {
+            @Override
+            public void write(char[] chars, int offset, int length) throws IOException {
+                if (cancelled.getAsBoolean()) {
+                    throw new CliException("the export was cancelled");
+                }
+                super.write(chars, offset, length);
+            }
+        };
+        Writer out = new BufferedWriter(encoder, BUFFER_BYTES);
         if (bom) {
             out.write('\ufeff');
         }

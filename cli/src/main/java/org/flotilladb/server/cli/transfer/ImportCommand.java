@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.zip.ZipException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.server.cli.common.CliException;
@@ -68,6 +69,18 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
+    /** Imports a file of rows in the session of the shell, and returns whether no row was rejected. */
+    public boolean runWith(Connection connection, BooleanSupplier cancelled) throws IOException, SQLException {
+        try (SourceFile file = SourceFile.of(fileName);
+                FileImport rows = new FileImport(new RowFile(file, reading), notations, options)) {
+            return rows.run(connection, cancelled);
+        } catch (KeySpaceException e) {
+            throw new CliException(e.getMessage(), e);
+        } catch (ZipException | EOFException e) {
+            throw SourceFile.damaged(fileName, e);
+        }
+    }
+
     private boolean run(SourceFile file) throws IOException, SQLException {
         try {
             if (H2File.matches(file)) {
@@ -80,7 +93,7 @@ public final class ImportCommand implements Callable<Integer> {
             }
             try (FileImport rows = new FileImport(new RowFile(file, reading), notations, options);
                     Connection connection = connectToFlotilla()) {
-                return rows.run(connection);
+                return rows.run(connection, () -> false);
             }
         } catch (UsageException e) {
             throw e;

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobInserts.RefusedRow;
@@ -39,6 +40,7 @@ public final class FileImport implements AutoCloseable {
     private final BackgroundTask<FileSurvey> surveyTask;
 
     private Connection connection;
+    private BooleanSupplier cancelled;
     private TableName table;
     private FileSurvey survey;
 
@@ -61,7 +63,8 @@ public final class FileImport implements AutoCloseable {
     }
 
     /** Returns whether all rows were imported. */
-    public boolean run(Connection target) throws IOException, SQLException {
+    public boolean run(Connection target, BooleanSupplier isCancelled) throws IOException, SQLException {
+        cancelled = isCancelled;
         connection = target;
         table = options.table == null
                 ? TableName.ofFile(connection, Path.of(file.source().name()))
@@ -162,6 +165,9 @@ public final class FileImport implements AutoCloseable {
             job.progress(table, survey.rows());
         })) {
             for (ConvertedRows.Row row = reader.next(); row != null; row = reader.next()) {
+                if (cancelled.getAsBoolean()) {
+                    throw new CliException("the import was interrupted");
+                }
                 writer.add(row, keysPerRow, row.sizeBytes());
             }
             writer.flush();

@@ -86,6 +86,15 @@ public final class ResultExport {
 
     /** Returns the number of rows. */
     public long writeJsonLines(Writer out) throws IOException, SQLException {
+        return writeObjects(out, false);
+    }
+
+    /** Writes an array with one row in each line, and returns the number of rows. */
+    public long writeJsonArray(Writer out) throws IOException, SQLException {
+        return writeObjects(out, true);
+    }
+
+    private long writeObjects(Writer out, boolean isArray) throws IOException, SQLException {
         Set<String> keys = new HashSet<>();
         for (String name : names) {
             if (!keys.add(name)) {
@@ -99,14 +108,16 @@ public final class ResultExport {
                     .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT);
             json.setRootValueSeparator(null);
             for (; result.next(); rows++) {
+                json.writeRaw(!isArray ? "" : rows == 0 ? "[\n" : ",\n");
                 json.writeStartObject();
                 for (int i = 0; i < types.length; i++) {
                     json.writeFieldName(names[i]);
                     writeValue(json, result, types[i], i + 1);
                 }
                 json.writeEndObject();
-                json.writeRaw('\n');
+                json.writeRaw(isArray ? "" : "\n");
             }
+            json.writeRaw(!isArray ? "" : rows == 0 ? "[]\n" : "\n]\n");
         }
         return rows;
     }
