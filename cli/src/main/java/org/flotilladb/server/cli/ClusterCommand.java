@@ -10,11 +10,10 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
-import org.flotilladb.server.cli.shell.RowPrinter;
+import org.flotilladb.server.cli.shell.output.OutputFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -239,8 +238,7 @@ final class ClusterCommand implements Callable<Integer> {
         try (Connection connection = open();
                 PreparedStatement statement = connection.prepareStatement(query);
                 ResultSet rows = statement.executeQuery()) {
-            RowPrinter printer = TerminalDetection.isInteractive() ? RowPrinter.TABLE : RowPrinter.TABS;
-            printer.print(rows, out());
+            OutputFormat.printPlain(rows, out());
         }
         return 0;
     }

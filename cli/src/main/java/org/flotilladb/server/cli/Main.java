@@ -29,8 +29,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
         name = "flotilla",
         description = "A SQL database for Java: JDBC over Regions over Raft over RocksDB.",
-        versionProvider = Main.Version.class,
-        subcommands = {
+        versionProvider = Main.Version.class)
+public final class Main implements Runnable {
+
+    private static final List<Class<?>> COMMANDS = List.of(
             DemoCommand.class,
             ServerCommand.class,
             ShellCommand.class,
@@ -46,10 +48,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
             RecoverCommand.class,
             BenchCommand.class,
             ClasspathCommand.class,
+            CompletionCommand.class,
             SimulateCommand.class,
-            HistoryCommand.class
-        })
-public final class Main implements Runnable {
+            HistoryCommand.class);
 
     private static final String LOG_CONFIGURATION = "logback.configurationFile";
     private static final String NAME_CACHE_SECONDS = "networkaddress.cache.ttl";
@@ -109,7 +110,7 @@ public final class Main implements Runnable {
 
     /** Runs a command line and returns its exit code. Prints only to these streams. */
     static int run(PrintStream out, PrintStream err, String... args) {
-        CommandLine line = new CommandLine(new Main());
+        CommandLine line = commandLine(args.length == 0 ? "" : args[0]);
         giveVersion(line);
         line.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(err, true, StandardCharsets.UTF_8));
@@ -124,6 +125,20 @@ public final class Main implements Runnable {
             return e instanceof UsageException ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
         });
         return line.execute(withHelp(args));
+    }
+
+    /**
+     * Returns the parser for one command, or for all if none has this name. To read the options of all commands would
+     * double the time until one starts.
+     */
+    static CommandLine commandLine(String name) {
+        List<Class<?>> named = COMMANDS.stream()
+                .filter(command -> command != CompletionCommand.class
+                        && command.getAnnotation(Command.class).name().equals(name))
+                .toList();
+        CommandLine line = new CommandLine(new Main());
+        (named.isEmpty() ? COMMANDS : named).forEach(line::addSubcommand);
+        return line;
     }
 
     /** Subcommands inherit the option --version, but not its provider. */
@@ -179,7 +194,7 @@ public final class Main implements Runnable {
     public void run() {
         throw new UsageException(
                 "a command is missing: demo, server, shell, console, import, export, status, cluster, check, backup, restore, certs, recover, bench,"
-                        + " classpath, simulate or history (see 'flotilla --help')");
+                        + " classpath, completion, simulate or history (see 'flotilla --help')");
     }
 
     private static PrintStream utf8(FileDescriptor descriptor) {

@@ -1,12 +1,9 @@
 package org.flotilladb.server.cli;
 
-import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.PrintStream;
 import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +14,8 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.zip.ZipException;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
@@ -27,9 +26,16 @@ import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.dump.DumpLoader;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
-import org.flotilladb.server.cli.shell.InteractiveShell;
+import org.flotilladb.server.cli.shell.CancelSignal;
 import org.flotilladb.server.cli.shell.ScriptStart;
+import org.flotilladb.server.cli.shell.ShellConnection;
+import org.flotilladb.server.cli.shell.ShellSession;
 import org.flotilladb.server.cli.shell.SqlRunner;
+import org.flotilladb.server.cli.shell.output.ResultDisplay;
+import org.flotilladb.server.cli.shell.output.ShellScreen;
+import org.flotilladb.server.cli.shell.terminal.InteractiveShell;
+import org.flotilladb.server.cli.shell.terminal.ScriptScreen;
+import org.flotilladb.server.cli.shell.terminal.TerminalScreen;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -45,7 +51,9 @@ import picocli.CommandLine.Parameters;
             "",
             "If input or output is not a terminal, it prints a header line and then one row per line, with",
             "a tab between columns and NULL for null. A backslash, tab or line break inside a value is",
-            "written as \\\\, \\t, \\n or \\r. The first error ends the shell with exit code 1."
+            "written as \\\\, \\t, \\n or \\r. The first error ends the shell with exit code 1.",
+            "",
+            "The shell also runs commands such as \\d and \\copy. \\? lists them."
         })
 final class ShellCommand implements Callable<Integer> {
 
@@ -63,7 +71,10 @@ final class ShellCommand implements Callable<Integer> {
     private String dialectName;
 
     @Mixin
-    private ConnectionOptions connections;
+    private ShellOptions options = new ShellOptions();
+
+    @Mixin
+    private ConnectionOptions connections = new ConnectionOptions();
 
     /** The source of the SQL, if it is not standard input. */
     private static final class Source {
@@ -104,17 +115,16 @@ final class ShellCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, SQLException {
+        boolean hasPrompt = source == null && TerminalDetection.isInteractive();
+        options.check(dialectName != null, hasPrompt);
         if (dialectName != null) {
             return loadDump();
         }
         // The file is opened first, so that a wrong file name does not create a database.
         try (InputStream script = source == null ? null : source.open();
-                Connection connection = connect()) {
-            if (script == null) {
-                return runStandardInput(connection, url);
-            }
-            SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
-            return run(runner, script, source.file == null ? null : source.file.toString());
+                ShellConnection database =
+                        database(hasPrompt ? connectInBackground() : CompletableFuture.completedFuture(connect()))) {
+            return run(database, script);
         }
     }
 
@@ -128,9 +138,11 @@ final class ShellCommand implements Callable<Integer> {
         try (SourceFile file = source == null ? SourceFile.copy("standard input", System.in) : source.openDump();
                 SourceFile dump = file.withAsciiBytes()) {
             dialect.check(dump);
-            try (Connection connection = connect()) {
-                SqlRunner runner = new SqlRunner(connection, System.out, System.err, TerminalDetection.isInteractive());
-                return new DumpLoader(dump, dialect, connection, runner::run, System.err).load() ? 0 : 1;
+            try (ShellConnection database = database(CompletableFuture.completedFuture(connect()))) {
+                CancelSignal cancel = new CancelSignal();
+                ResultDisplay display = new ResultDisplay(System.out, System.err, scriptScreen(), cancel::isRaised);
+                SqlRunner runner = new SqlRunner(database, display, cancel);
+                return new DumpLoader(dump, dialect, database.connection(), runner::run, System.err).load() ? 0 : 1;
             }
         } catch (EOFException | ZipException | CharacterCodingException e) {
             throw SourceFile.damaged("the dump", e);
@@ -141,34 +153,77 @@ final class ShellCommand implements Callable<Integer> {
         return NodeAddresses.areNodes(url) ? connections.openExisting("shell", url) : connections.open(url);
     }
 
+    /** To open a database takes longer than all else before the prompt, and the user can type in the meantime. */
+    private CompletableFuture<Connection> connectInBackground() {
+        connections.omitWarnings();
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return connect();
+                    } catch (SQLException e) {
+                        throw new CompletionException(e);
+                    }
+                },
+                task -> new Thread(task, "flotilla-shell-connect").start());
+    }
+
+    private ShellConnection database(CompletableFuture<Connection> opening) {
+        return new ShellConnection(opening, url, connections.login(), connections::openAs);
+    }
+
+    private static ShellScreen scriptScreen() {
+        return TerminalDetection.isInteractive() ? new ScriptScreen() : null;
+    }
+
     /**
      * Runs the shell on an open connection: with line editing at a terminal, otherwise with the statements of standard
      * input.
      */
     static int runStandardInput(Connection connection, String url) throws IOException, SQLException {
-        PrintStream out = System.out;
-        boolean interactive = TerminalDetection.isInteractive();
-        SqlRunner runner = new SqlRunner(connection, out, System.err, interactive);
-        if (interactive) {
-            ProgressPrinter progress = new ProgressPrinter(System.err, System::nanoTime);
-            Progress.listen(progress::print);
-            String product = connection.getMetaData().getDriverName();
-            new InteractiveShell(
-                            runner,
-                            progress,
-                            "Flotilla shell " + Main.ownVersion() + ", connected to " + url + " (" + product + ").")
-                    .run(out);
-            return 0;
+        ShellCommand command = new ShellCommand();
+        command.url = url;
+        // The caller has printed them.
+        connection.clearWarnings();
+        try (ShellConnection database = command.database(CompletableFuture.completedFuture(connection))) {
+            return command.run(database, null);
         }
-        return run(runner, System.in, "standard input");
     }
 
-    private static int run(SqlRunner runner, InputStream script, String name) throws IOException {
+    /** @param script null for standard input */
+    private int run(ShellConnection database, InputStream script) throws IOException, SQLException {
+        CancelSignal cancel = new CancelSignal();
+        try (TerminalScreen screen =
+                        script == null && TerminalDetection.isInteractive() ? TerminalScreen.ofSystem() : null;
+                ResultDisplay display = new ResultDisplay(
+                        System.out, System.err, screen == null ? scriptScreen() : screen, cancel::isRaised)) {
+            ShellSession session = new ShellSession(database, display, cancel);
+            options.applyTo(session);
+            if (script != null && source.file != null) {
+                session.enter(source.file);
+                return run(session, script, source.file.toString());
+            }
+            if (script != null) {
+                return run(session, script, null);
+            }
+            if (screen == null) {
+                return run(session, System.in, "standard input");
+            }
+            ProgressPrinter progress = new ProgressPrinter(System.err, System::nanoTime);
+            Progress.listen(progress::print);
+            display.note("Flotilla shell " + Main.ownVersion() + " for " + database.publicUrl()
+                    + "\n\\? lists the commands, \\q leaves.");
+            Path history = Path.of(System.getProperty("user.home"), ".flotilla_history");
+            new InteractiveShell(screen, session, history).run(progress::restart);
+            return 0;
+        }
+    }
+
+    private int run(ShellSession session, InputStream script, String name) throws IOException, SQLException {
         ScriptStart start = new ScriptStart(script, SourceFile.HEAD_BYTES);
-        // This decoder rejects invalid UTF-8. The default decoder would replace it by question marks.
-        Reader in = new BufferedReader(new InputStreamReader(start, StandardCharsets.UTF_8.newDecoder()));
+        Reader in = ShellSession.utf8(start);
         try {
-            boolean succeeded = runner.runScript(in, name);
+            boolean succeeded =
+                    options.isSingleTransaction() ? session.runInOneTransaction(in, name) : session.runScript(in, name);
             // A script of MySQL may succeed although its backslashes mean something else.
             advice(start, name).ifPresent(advice -> System.err.println("Hint: " + advice));
             return succeeded ? 0 : 1;

@@ -7,10 +7,9 @@ import java.sql.Statement;
 import java.util.concurrent.Callable;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NoMajorityException;
-import org.flotilladb.server.cli.shell.RowPrinter;
+import org.flotilladb.server.cli.shell.output.OutputFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,8 +63,7 @@ final class StatusCommand implements Callable<Integer> {
                 Statement statement =
                         connection.createStatement(ResultSet.TYPE_SCROLL_INSENSITIVE, ResultSet.CONCUR_READ_ONLY);
                 ResultSet rows = statement.executeQuery(NODES + (isAdministrator(connection) ? BACKUPS : ""))) {
-            RowPrinter printer = TerminalDetection.isInteractive() ? RowPrinter.TABLE : RowPrinter.TABS;
-            printer.print(rows, System.out);
+            OutputFormat.printPlain(rows, System.out);
             rows.beforeFirst();
             printWarnings(rows);
         } catch (NoMajorityException e) {

@@ -13,7 +13,7 @@ public record CapturedMain(int code, String out, String err) {
         return runWithInput("", args);
     }
 
-    static CapturedMain runWithInput(String input, String... args) {
+    public static CapturedMain runWithInput(String input, String... args) {
         return runWithInput(input.getBytes(StandardCharsets.UTF_8), args);
     }
 

@@ -21,7 +21,7 @@ class CommandReferenceTest {
     void referencePageListsAllCommands() throws Exception {
         List<String> page = Files.readAllLines(Path.of(System.getProperty("flotilla.root"), "docs", "reference.md"));
         List<String> table = new ArrayList<>(List.of("| Command | Purpose | Options |", "| --- | --- | --- |"));
-        addCommands(new CommandLine(new Main()), "", table);
+        addCommands(Main.commandLine(""), "", table);
         int at = page.indexOf(table.get(0));
         assertTrue(at >= 0, "docs/reference.md should have this table:\n" + String.join("\n", table));
         int end = Math.min(page.size(), at + table.size());

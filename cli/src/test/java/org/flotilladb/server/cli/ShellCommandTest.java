@@ -2,12 +2,18 @@ package org.flotilladb.server.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShellCommandTest {
 
@@ -89,6 +95,83 @@ class ShellCommandTest {
         CapturedMain directory = CapturedMain.run("shell", url, "-f", folder.toString());
         assertEquals("flotilla: " + folder + " is a directory; -f wants a file with SQL statements\n", directory.err());
         assertFalse(Files.exists(folder.resolve("db")));
+    }
+
+    @Test
+    void continueOnErrorRunsTheRestAndFails() {
+        String inserts = "INSERT INTO t VALUES 1; INSERT INTO t VALUES 1; INSERT INTO t VALUES 2;".repeat(2);
+        CapturedMain run = CapturedMain.run(
+                "shell",
+                "jdbc:flotilla:mem:",
+                "--continue-on-error",
+                "-c",
+                "CREATE TABLE t (id INT PRIMARY KEY)",
+                "-c",
+                inserts,
+                "-c",
+                "TABLE t");
+        assertEquals("ID\n1\n2\n", run.out());
+        assertEquals(4, run.err().lines().count());
+        assertEquals(1, run.code());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT 1/0", "CREATE TABLE u (id INT)", "COMMIT", "SET AUTOCOMMIT TRUE", "\\c", "\\nope"})
+    void singleTransactionKeepsAllChangesOrNone(String failure) throws Exception {
+        String url = "jdbc:flotilla:mem:single-transaction";
+        try (Connection connection = DriverManager.getConnection(url)) {
+            connection.createStatement().execute("DROP ALL OBJECTS; CREATE TABLE t (id INT)");
+            String inserts = "INSERT INTO t VALUES 1;".repeat(5);
+            assertEquals(
+                    1,
+                    CapturedMain.run("shell", url, "-1", "-c", inserts, "-c", failure)
+                            .code());
+            assertEquals(0, CapturedMain.run("shell", url, "-1", "-c", inserts).code());
+            assertEquals(
+                    "N\n5\n",
+                    CapturedMain.run("shell", url, "-c", "SELECT COUNT(*) n FROM t")
+                            .out());
+        }
+    }
+
+    @Test
+    void contradictoryOptionsAreUsageErrors() {
+        assertEquals(
+                2,
+                CapturedMain.run("shell", MEMORY, "-1", "--continue-on-error").code());
+        assertEquals(
+                2, CapturedMain.run("shell", MEMORY, "-1", "--dialect", "mysql").code());
+        assertEquals(2, CapturedMain.run("shell", MEMORY, "--format", "xml").code());
+    }
+
+    @Test
+    void variablesStayTextAndLeaveOtherColons() {
+        CapturedMain run = CapturedMain.run(
+                "shell",
+                MEMORY,
+                "--set",
+                "v=a';\"b",
+                "--set",
+                "int=7",
+                "-c",
+                "SELECT :'v' AS :\"v\", ':v' s, :int::int n");
+        assertEquals(new CapturedMain(0, "a';\"b\tS\tN\na';\"b\t:v\t7\n", ""), run);
+    }
+
+    @Test
+    void fileThatIncludesItselfRunsOnce(@TempDir Path folder) throws Exception {
+        Path file = folder.resolve("my script.sql");
+        Files.writeString(file, "\uFEFF\\echo once\r\n-- again\r\n\\i " + file + "\r\n");
+        String error = "Error: " + file + ", line 3: " + file + " includes itself, so it would never end\n";
+        assertEquals(new CapturedMain(1, "once\n", error), CapturedMain.run("shell", MEMORY, "-f", file.toString()));
+        assertEquals(new CapturedMain(1, "once\n", error), CapturedMain.run("shell", MEMORY, "-c", "\\i " + file));
+    }
+
+    @Test
+    void completionScriptHasCommandsOptionsAndFormats() {
+        String script = CapturedMain.run("completion").out();
+        assertTrue(Stream.of("restore", "--single-transaction", "\"markdown\"", "ZSH_VERSION")
+                .allMatch(script::contains));
     }
 
     @Test

@@ -216,6 +216,16 @@ public final class ConnectionOptions {
         return open(url, new Properties());
     }
 
+    /** Opens an existing database with another login, for the shell. The driver of the options is tried first. */
+    public Connection openAs(String url, Properties login) throws SQLException {
+        Properties properties = (Properties) login.clone();
+        if (url.startsWith("jdbc:flotilla:") || url.startsWith("jdbc:h2:")) {
+            properties.setProperty("IFEXISTS", "TRUE");
+        }
+        Connection connection = driver() == null ? null : driver().connect(url, properties);
+        return connection == null ? DriverManager.getConnection(url, properties) : connection;
+    }
+
     /** Ignores {@code --driver}. */
     public Connection openWithOwnDriver(String url) throws SQLException {
         return DriverManager.getConnection(url, login());
@@ -256,6 +266,11 @@ public final class ConnectionOptions {
             login.setProperty("CA", authority.toString());
         }
         return login;
+    }
+
+    /** Leaves the warnings of new connections to the caller. */
+    public void omitWarnings() {
+        warned.set(true);
     }
 
     /** Prints the warnings of a new connection on standard error, for example that one of its Stores has stopped. */

@@ -7,8 +7,7 @@ import java.util.List;
 import org.flotilladb.driver.keyspace.NodeReports;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.common.TerminalDetection;
-import org.flotilladb.server.cli.shell.RowPrinter;
+import org.flotilladb.server.cli.shell.output.OutputFormat;
 
 /**
  * Reports that no node of a cluster reaches a majority, so that it serves no statements. Contains the status of each
@@ -63,7 +62,7 @@ public final class NoMajorityException extends CliException {
     /** Prints the status of each node, in the columns of {@code FLOTILLA_STATUS()}. */
     public void print(PrintStream out) throws SQLException {
         try (ResultSet all = reports.rows()) {
-            (TerminalDetection.isInteractive() ? RowPrinter.TABLE : RowPrinter.TABS).print(all, out);
+            OutputFormat.printPlain(all, out);
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.shell;
 
-import java.io.PrintStream;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.shell.output.ResultDisplay;
 
 /**
  * Runs consecutive INSERTs of a script in one transaction, which needs one fsync instead of one for each statement. If
@@ -45,33 +44,19 @@ final class InsertBatch {
             "UUID",
             "ARRAY");
 
-    private final Connection connection;
+    private final ShellConnection database;
     private final String source;
-    private final BiPredicate<String, String> single;
-    private final BatchListener listener;
-    private final PrintStream err;
+    private final SqlRunner single;
+    private final ResultDisplay display;
     private final List<StatementSplitter.Statement> pending = new ArrayList<>();
     private long pendingChars;
     private boolean failed;
 
-    /** Receives the result of a batch that has committed. */
-    @FunctionalInterface
-    interface BatchListener {
-        void inserted(long rowCount, long startNs);
-    }
-
-    /** @param single runs one statement, like {@link SqlRunner#run} */
-    InsertBatch(
-            Connection connection,
-            String source,
-            BiPredicate<String, String> single,
-            BatchListener listener,
-            PrintStream err) {
-        this.connection = connection;
+    InsertBatch(ShellConnection database, String source, SqlRunner single, ResultDisplay display) {
+        this.database = database;
         this.source = source;
         this.single = single;
-        this.listener = listener;
-        this.err = err;
+        this.display = display;
     }
 
     /** Whether the statement is an INSERT of literals. A function or a query might notice the transaction. */
@@ -109,7 +94,7 @@ final class InsertBatch {
             } catch (SQLException e) {
                 String lines = "lines " + pending.get(0).line() + " to "
                         + pending.get(pending.size() - 1).line();
-                err.println("Error: " + (source == null ? "" : source + ", " + lines + ": ") + ErrorFormatter.of(e));
+                display.error((source == null ? "" : source + ", " + lines + ": ") + ErrorFormatter.of(e));
                 failed = true;
             }
             pending.clear();
@@ -120,6 +105,7 @@ final class InsertBatch {
 
     /** Other databases may undo the whole transaction after an error. A trigger may commit, or act outside. */
     private boolean mayShareTransaction() throws SQLException {
+        Connection connection = database.connection();
         if (pending.size() < MIN_STATEMENTS
                 || !connection.getAutoCommit()
                 || !String.valueOf(connection.getMetaData().getURL()).startsWith("jdbc:flotilla:")) {
@@ -132,10 +118,11 @@ final class InsertBatch {
     }
 
     private boolean runOneByOne() {
-        return pending.stream().allMatch(each -> single.test(each.sql(), where(source, each.line())));
+        return pending.stream().allMatch(each -> single.run(each.sql(), where(source, each.line()), each.line()));
     }
 
     private boolean runTogether() throws SQLException {
+        Connection connection = database.connection();
         long startNs = System.nanoTime();
         long rowCount = 0;
         String error = null;
@@ -148,7 +135,7 @@ final class InsertBatch {
                     if (!undoesOnlyStatement(e)) {
                         throw e;
                     }
-                    error = "Error: " + where(source, pending.get(i).line()) + ErrorFormatter.of(e);
+                    error = where(source, pending.get(i).line()) + ErrorFormatter.of(e);
                 }
             }
             connection.commit();
@@ -162,9 +149,9 @@ final class InsertBatch {
             return runOneByOne();
         }
         connection.setAutoCommit(true);
-        listener.inserted(rowCount, startNs);
+        display.summary(SqlRunner.changed(rowCount), System.nanoTime() - startNs);
         if (error != null) {
-            err.println(error);
+            display.error(error);
         }
         return error == null;
     }

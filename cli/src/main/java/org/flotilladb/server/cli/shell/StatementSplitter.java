@@ -2,12 +2,14 @@ package org.flotilladb.server.cli.shell;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.server.cli.common.CliException;
 
 /**
- * Splits a script into statements. Reads only to the end of the statement that it returns. So a program that writes to a
+ * Splits a script into statements and commands of the shell. Reads only to the end of the statement that it returns. So a program that writes to a
  * pipe receives the result of a statement before it sends the next one. Not safe for use by several threads.
  */
 public final class StatementSplitter {
@@ -16,6 +18,7 @@ public final class StatementSplitter {
 
     private final Reader in;
     private final long maxChars;
+    private boolean isTyped;
     private int line = 1;
     private boolean first = true;
 
@@ -28,15 +31,41 @@ public final class StatementSplitter {
         this.maxChars = maxChars;
     }
 
-    /** A statement without its semicolon, and the number of its first line, from 1. */
-    public record Statement(String sql, int line) {}
+    /**
+     * At the prompt, a command may also follow a statement without a semicolon. In a script, such a backslash may belong
+     * to a literal of another database.
+     */
+    static StatementSplitter ofTyped(Reader in) {
+        StatementSplitter splitter = new StatementSplitter(in);
+        splitter.isTyped = true;
+        return splitter;
+    }
 
-    /** Whether each statement in the text ends with {@code ;} and each quote and comment is closed. */
+    /**
+     * A statement without its semicolon, or a command.
+     *
+     * @param sql before a command, the text that no semicolon has ended; mostly empty
+     * @param line the number of the first line, from 1
+     * @param command the text from a backslash or dot to the end of the line, or null
+     */
+    public record Statement(String sql, int line, String command) {}
+
+    /** Whether typed text needs no further line: each statement in it has ended, and each quote and comment is closed. */
     public static boolean isComplete(String text) {
-        SqlScanner scanner = new SqlScanner();
-        text.chars().forEach(c -> scanner.accept((char) c));
-        String code = SqlScanner.code(text);
-        return !scanner.isOpen() && code.substring(code.lastIndexOf(';') + 1).isBlank();
+        // The mark becomes a statement of its own only if nothing before it is open.
+        StatementSplitter splitter = ofTyped(new StringReader(text + "\n?"));
+        try {
+            Statement last = null;
+            for (Statement next = splitter.next(); next != null; next = splitter.next()) {
+                last = next;
+            }
+            return last != null && SqlScanner.code(last.sql).strip().equals("?");
+        } catch (CliException e) {
+            // The statement is too long, which its execution reports.
+            return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns the next statement, or null at the end. Skips statements that contain only white space and comments. */
@@ -54,13 +83,23 @@ public final class StatementSplitter {
         do {
             SqlScanner scanner = new SqlScanner();
             StringBuilder text = new StringBuilder();
+            boolean hasCode = false;
+            String command = null;
             while (true) {
                 if (!in.ready() && !beforeWait.getAsBoolean()) {
                     return null;
                 }
                 c = read();
-                if (c < 0 || (scanner.accept((char) c) && c == ';')) {
+                boolean isCode = c >= 0 && scanner.accept((char) c);
+                if (c < 0 || (isCode && c == ';')) {
                     break;
+                }
+                if (isCode && (c == '\\' || c == '.')) {
+                    hasCode = hasCode || !SqlScanner.code(text.toString()).isBlank();
+                    if (!hasCode || (isTyped && c == '\\')) {
+                        command = (char) c + restOfLine();
+                        break;
+                    }
                 }
                 if (text.length() == maxChars) {
                     throw new CliException(
@@ -71,12 +110,23 @@ public final class StatementSplitter {
             String code = SqlScanner.code(text.toString());
             int start = code.length() - code.stripLeading().length();
             int startLine = line + lines(text.substring(0, start));
-            line += lines(text);
-            if (start < code.length()) {
-                return new Statement(text.toString().strip(), startLine);
+            line += lines(text) + (command == null ? 0 : 1);
+            if (start < code.length() || command != null) {
+                return new Statement(start < code.length() ? text.toString().strip() : "", startLine, command);
             }
         } while (c >= 0);
         return null;
+    }
+
+    private String restOfLine() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (int c = read(); c >= 0 && c != '\n'; c = read()) {
+            if (text.length() == maxChars) {
+                throw new CliException("the command in line " + line + " " + SqlScanner.TOO_LONG);
+            }
+            text.append((char) c);
+        }
+        return text.toString();
     }
 
     /** Returns the white space and the comments before a statement. */

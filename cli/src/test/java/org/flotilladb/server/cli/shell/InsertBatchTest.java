@@ -141,7 +141,7 @@ public class InsertBatchTest {
                     return method.invoke(connection, arguments);
                 });
         PrintStream out = new PrintStream(printed, true, UTF_8);
-        return new SqlRunner(counting, out, out, false).runScript(script, "x.sql");
+        return ShellFixture.session(counting, out, out, null).runScript(script, "x.sql");
     }
 
     private static String committedCountAndLastId() throws IOException {

@@ -12,6 +12,7 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,26 +42,30 @@ class SqlRunnerTest {
     @ValueSource(booleans = {true, false})
     void cancelStopsOutputOfRows(boolean interactive) throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
-        AtomicReference<SqlRunner> runner = new AtomicReference<>();
+        AtomicReference<ShellSession> runner = new AtomicReference<>();
         OutputStream impatient = new OutputStream() {
             @Override
-            public void write(int b) {
+            public void write(int b) throws IOException {
                 printed.write(b);
                 if (printed.toString(StandardCharsets.UTF_8).endsWith("\n" + CANCELLED_AT)) {
-                    runner.get().cancel();
+                    try {
+                        runner.get().cancel().raise();
+                    } catch (SQLException e) {
+                        throw new IOException(e);
+                    }
                 }
             }
         };
         try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
                 PrintStream out = new PrintStream(impatient, true, StandardCharsets.UTF_8)) {
-            runner.set(new SqlRunner(connection, out, out, interactive));
+            runner.set(ShellFixture.session(connection, out, out, interactive ? ShellFixture.screen(80) : null));
             String script = "SELECT X + 1000 AS n FROM SYSTEM_RANGE(1, 5000); SELECT 'never';";
             assertFalse(runner.get().runScript(new StringReader(script), null));
             String cancelled = printed.toString(StandardCharsets.UTF_8);
             assertTrue(cancelled.contains("\n" + CANCELLED_AT + "\n"), cancelled);
             assertFalse(cancelled.contains("\n" + (CANCELLED_AT + 1) + "\n"), cancelled);
             assertFalse(cancelled.contains("never"), cancelled);
-            assertTrue(runner.get().runScript(new StringReader("SELECT 'again'"), null));
+            runner.get().runTyped("SELECT 'again'");
             assertTrue(printed.toString(StandardCharsets.UTF_8).contains("again"));
         }
     }
@@ -70,7 +75,7 @@ class SqlRunnerTest {
         try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
                 PrintStream out = new PrintStream(new ClosedPipe(), true, StandardCharsets.UTF_8);
                 PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8)) {
-            boolean well = new SqlRunner(connection, out, err, false).runScript(new StringReader(script), null);
+            boolean well = ShellFixture.session(connection, out, err, null).runScript(new StringReader(script), null);
             assertEquals(well, errors.size() == 0);
         }
         return errors.toString(StandardCharsets.UTF_8);

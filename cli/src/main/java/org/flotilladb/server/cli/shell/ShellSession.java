@@ -1,0 +1,238 @@
+package org.flotilladb.server.cli.shell;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Locale;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.shell.output.ResultDisplay;
+import org.flotilladb.server.cli.shell.text.MetaCommandText;
+import org.flotilladb.server.cli.shell.text.ShellVariables;
+
+/** Runs the statements and commands of scripts and of the prompt, and keeps the state between them. Used by one thread. */
+public final class ShellSession {
+    private final ShellConnection database;
+    private final ResultDisplay display;
+    private final CancelSignal cancel;
+    private final SqlRunner runner;
+    private final ShellVariables variables = new ShellVariables();
+    private final Deque<Path> openFiles = new ArrayDeque<>();
+    /** Null without a prompt. */
+    private ShellDialog dialog;
+
+    private boolean continuesOnError;
+    private boolean isSingleTransaction;
+    private boolean hasQuit;
+    private String lastSql = "";
+
+    public ShellSession(ShellConnection database, ResultDisplay display, CancelSignal cancel) {
+        this.database = database;
+        this.display = display;
+        this.cancel = cancel;
+        this.runner = new SqlRunner(database, display, cancel);
+    }
+
+    /** Returns a reader that rejects invalid UTF-8. The default decoder would replace it by question marks. */
+    public static Reader utf8(InputStream script) {
+        return new BufferedReader(new InputStreamReader(script, StandardCharsets.UTF_8.newDecoder()));
+    }
+
+    /**
+     * Runs the statements and commands of a script in order, and returns whether all have succeeded.
+     *
+     * @param source the name in error messages, before the line number; null for none
+     */
+    public boolean runScript(Reader script, String source) throws IOException {
+        return run(new StatementSplitter(script), source);
+    }
+
+    /** Like {@link #runScript}, but commits all changes at the end, or none after an error. */
+    public boolean runInOneTransaction(Reader script, String source) throws IOException, SQLException {
+        Connection connection = database.connection();
+        connection.setAutoCommit(false);
+        isSingleTransaction = true;
+        boolean succeeded = false;
+        try {
+            succeeded = runScript(script, source);
+        } finally {
+            if (!succeeded && !connection.isClosed()) {
+                connection.rollback();
+                display.warning("the transaction was rolled back");
+            }
+        }
+        if (succeeded) {
+            connection.commit();
+        }
+        return succeeded;
+    }
+
+    /** Runs what the user has entered at the prompt. */
+    public void runTyped(String text) throws IOException {
+        cancel.clear();
+        run(StatementSplitter.ofTyped(new StringReader(text)), null);
+    }
+
+    /** Notes that the statements now come from this file, which {@code \i} must not run again. */
+    public void enter(Path file) {
+        openFiles.push(file);
+    }
+
+    /** Runs the script of {@code \i}. */
+    boolean runFile(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new CliException(file + " is a directory, and not a file with SQL statements");
+        }
+        for (Path open : openFiles) {
+            if (Files.isSameFile(open, file)) {
+                throw new CliException(file + " includes itself, so it would never end");
+            }
+        }
+        enter(file);
+        try (Reader script = utf8(Files.newInputStream(file))) {
+            return runScript(script, file.toString());
+        } catch (CharacterCodingException e) {
+            throw new CliException(file + " is not in UTF-8; convert it first, for example with iconv", e);
+        } finally {
+            openFiles.pop();
+        }
+    }
+
+    private boolean run(StatementSplitter entries, String source) throws IOException {
+        InsertBatch inserts = new InsertBatch(database, source, runner, display);
+        boolean succeeded = true;
+        try {
+            for (StatementSplitter.Statement next = entries.next(inserts::flush);
+                    next != null;
+                    next = entries.next(inserts::flush)) {
+                if (display.isOutputClosed()) {
+                    if (inserts.flush()) {
+                        display.error("standard output was closed; the statements from line " + next.line()
+                                + " on were not run");
+                    }
+                    return false;
+                }
+                boolean isDone = !cancel.isRaised() && run(next, source, inserts);
+                succeeded &= isDone;
+                if (hasQuit || cancel.isRaised() || (!isDone && (!continuesOnError || isSingleTransaction))) {
+                    return succeeded && !cancel.isRaised();
+                }
+            }
+        } catch (IOException | CliException e) {
+            if (!inserts.flush()) {
+                return false;
+            }
+            throw e;
+        }
+        return inserts.flush() && succeeded;
+    }
+
+    private boolean run(StatementSplitter.Statement entry, String source, InsertBatch inserts) {
+        String where = InsertBatch.where(source, entry.line());
+        try {
+            if (entry.command() != null) {
+                return inserts.flush() && runCommand(entry, where);
+            }
+            lastSql = variables.expand(entry.sql());
+            // The prompt shows the result of each statement as it runs. A batch ends at its first error.
+            if ((source != null || !display.isTerminal()) && !continuesOnError && InsertBatch.accepts(lastSql)) {
+                return inserts.add(new StatementSplitter.Statement(lastSql, entry.line(), null));
+            }
+            return inserts.flush() && runLast(where, entry.line());
+        } catch (SQLException | IOException | CliException e) {
+            display.error(where + ErrorFormatter.of(e));
+            return false;
+        }
+    }
+
+    private boolean runCommand(StatementSplitter.Statement entry, String where) throws SQLException, IOException {
+        MetaCommandText text = MetaCommandText.of(entry.command());
+        MetaCommand command = MetaCommand.named(text.name());
+        if (!entry.sql().isEmpty()) {
+            lastSql = variables.expand(entry.sql());
+            if (!command.takesStatement()) {
+                throw new CliException("the statement before " + text.name() + " has no semicolon; nothing was run");
+            }
+        }
+        MetaCommandText expanded = new MetaCommandText(text.name(), variables.expand(text.argument()));
+        return new MetaCommandRunner(this, expanded, where).run(command);
+    }
+
+    /** Runs the last statement, for the first time or again. */
+    boolean runLast(String where, int line) throws SQLException {
+        if (lastSql.isEmpty()) {
+            throw new CliException("there is no statement to run yet; enter one first");
+        }
+        if (isSingleTransaction) {
+            SingleTransaction.check(database.connection(), lastSql);
+        }
+        return runner.run(lastSql, where, line);
+    }
+
+    /** Two names are settings of psql, and its scripts rely on their effect. */
+    public void setVariable(String name, String value) {
+        if (name.equals("AUTOCOMMIT")) {
+            throw new CliException("AUTOCOMMIT is a setting of the database here; enter SET AUTOCOMMIT OFF; or BEGIN;");
+        }
+        if (name.equals("ON_ERROR_STOP")) {
+            continuesOnError = !value.isEmpty() && !isOn(name, value);
+        }
+        variables.set(name, value);
+    }
+
+    static boolean isOn(String setting, String value) {
+        return switch (value.toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes", "1" -> true;
+            case "off", "false", "no", "0" -> false;
+            default -> throw new CliException(setting + " wants on or off, but got '" + value + "'");
+        };
+    }
+
+    public ShellConnection database() {
+        return database;
+    }
+
+    public ResultDisplay display() {
+        return display;
+    }
+
+    public CancelSignal cancel() {
+        return cancel;
+    }
+
+    ShellVariables variables() {
+        return variables;
+    }
+
+    String lastSql() {
+        return lastSql;
+    }
+
+    /** Returns null without a prompt. */
+    ShellDialog dialog() {
+        return dialog;
+    }
+
+    public void setDialog(ShellDialog dialog) {
+        this.dialog = dialog;
+    }
+
+    void quit() {
+        hasQuit = true;
+    }
+
+    public boolean hasQuit() {
+        return hasQuit;
+    }
+}

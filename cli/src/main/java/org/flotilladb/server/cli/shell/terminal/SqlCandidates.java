@@ -1,0 +1,201 @@
+package org.flotilladb.server.cli.shell.terminal;
+
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.flotilladb.server.cli.shell.catalog.CatalogObject;
+import org.flotilladb.server.cli.shell.catalog.CatalogReader;
+import org.flotilladb.server.cli.shell.output.ScreenText;
+import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.jline.reader.Candidate;
+
+/** The words that may stand at one place of a statement, by the tokens around it. Used once, by one thread. */
+final class SqlCandidates {
+    private static final Set<String> BEFORE_TABLE =
+            SqlWords.words("FROM JOIN INTO UPDATE TABLE VIEW SEQUENCE REFERENCES USING");
+    private static final Set<String> CLAUSES =
+            SqlWords.words("SELECT FROM WHERE GROUP HAVING ORDER SET VALUES INDEX GRANT REVOKE");
+    private static final Set<String> BEFORE_OPERAND = SqlWords.words(
+            "SELECT DISTINCT WHERE AND OR NOT ON BY HAVING QUALIFY SET CASE WHEN THEN ELSE BETWEEN LIKE CALL COLUMN");
+    private static final Set<String> BEFORE_STATEMENT = SqlWords.words("EXPLAIN ANALYZE");
+
+    private final CatalogReader catalog;
+    private final String word;
+    private final List<CatalogObject> objects;
+    private final Map<String, Candidate> found = new TreeMap<>();
+    private boolean isLowerCase;
+
+    /** @param word the part that the user has typed */
+    SqlCandidates(CatalogReader catalog, String word) throws SQLException {
+        this.catalog = catalog;
+        this.word = word;
+        this.objects = catalog.objects();
+        this.isLowerCase = word.equals(word.toLowerCase(Locale.ROOT));
+    }
+
+    /** Returns the candidates for the word that begins at an index of the input. */
+    Collection<Candidate> at(String input, int wordStart) throws SQLException {
+        // A further letter would belong to a literal or a comment that is still open.
+        ShellToken open = ShellToken.stream(input.substring(0, wordStart) + "x")
+                .reduce(ShellToken.NONE, (earlier, later) -> later);
+        if (open.kind() != ShellToken.Kind.WORD) {
+            return List.of();
+        }
+        List<ShellToken> tokens = new ArrayList<>(ShellToken.code(input.substring(0, wordStart)));
+        tokens.subList(0, tokens.stream().map(ShellToken::text).toList().lastIndexOf(";") + 1)
+                .clear();
+        int at = tokens.size();
+        tokens.add(ShellToken.NONE);
+        ShellToken.code(input.substring(wordStart + word.length())).stream()
+                .takeWhile(token -> !token.is(";"))
+                .forEach(tokens::add);
+        if (word.isEmpty()) {
+            isLowerCase = !tokens.get(0).text().equals(tokens.get(0).upper());
+        }
+        addFor(tokens, at);
+        return found.values();
+    }
+
+    private void addFor(List<ShellToken> tokens, int at) throws SQLException {
+        ShellToken previous = ShellToken.at(tokens, at - 1);
+        if (at == 0 || (previous.isIn(BEFORE_STATEMENT) && tokens.get(0).is("EXPLAIN"))) {
+            addKeywords(SqlWords.STATEMENTS);
+        } else if (previous.is(".")) {
+            ShellToken qualifier = ShellToken.at(tokens, at - 2);
+            CatalogObject table = tables(tokens).get(qualifier.name(catalog.names()));
+            if (table == null || startsTable(tokens, at - 2)) {
+                objects(qualifier);
+            } else {
+                addColumns(table);
+            }
+        } else if (startsTable(tokens, at)) {
+            objects(ShellToken.NONE);
+        } else if (previous.isIn(BEFORE_OPERAND) || isOperator(tokens, at - 1)) {
+            addOperands(tables(tokens));
+        } else {
+            addKeywords(SqlWords.KEYWORDS);
+            if (tokens.stream().noneMatch(token -> token.is("CASE") || token.is("MERGE"))) {
+                // It would compete with WHERE.
+                found.remove(cased("WHEN"));
+            }
+        }
+    }
+
+    private static boolean isOperator(List<ShellToken> tokens, int at) {
+        ShellToken token = tokens.get(at);
+        boolean isAllColumns = token.is("*") && ShellToken.at(tokens, at - 1).isIn(Set.of("SELECT", ",", "."));
+        return token.kind() == ShellToken.Kind.SYMBOL && !token.is(")") && !isAllColumns;
+    }
+
+    /** Whether the name of a table may begin at this index. */
+    private static boolean startsTable(List<ShellToken> tokens, int at) {
+        ShellToken previous = ShellToken.at(tokens, at - 1);
+        if (!previous.is(",") && !previous.is("ON")) {
+            return previous.isIn(BEFORE_TABLE)
+                    || (previous.is("EXISTS") && ShellToken.at(tokens, at - 2).is("IF"));
+        }
+        // The clause at each level of parentheses.
+        Deque<String> clauses = new ArrayDeque<>(List.of(""));
+        for (ShellToken token : tokens.subList(0, at)) {
+            if (token.is("(")) {
+                clauses.push("");
+            } else if (token.is(")") && clauses.size() > 1) {
+                clauses.pop();
+            } else if (token.isIn(CLAUSES)) {
+                clauses.pop();
+                clauses.push(token.upper());
+            }
+        }
+        return previous.is(",")
+                ? clauses.getFirst().equals("FROM")
+                : clauses.getFirst().equals("INDEX") || tokens.get(0).isIn(Set.of("GRANT", "REVOKE"));
+    }
+
+    /** Returns the tables of a statement by their aliases, or by their names. */
+    private Map<String, CatalogObject> tables(List<ShellToken> tokens) throws SQLException {
+        Map<String, CatalogObject> tables = new HashMap<>();
+        for (int i = 1; i < tokens.size(); i++) {
+            if (tokens.get(i).isName() && startsTable(tokens, i)) {
+                boolean hasSchema = ShellToken.at(tokens, i + 1).is(".");
+                String schema = hasSchema ? tokens.get(i).name(catalog.names()) : catalog.currentSchema();
+                int nameAt = hasSchema ? i + 2 : i;
+                String name = ShellToken.at(tokens, nameAt).name(catalog.names());
+                ShellToken alias = ShellToken.at(
+                        tokens, nameAt + (ShellToken.at(tokens, nameAt + 1).is("AS") ? 2 : 1));
+                String key = alias.isName() && !alias.isIn(SqlWords.KEYWORDS) ? alias.name(catalog.names()) : name;
+                objects.stream()
+                        .filter(object ->
+                                object.schema().equals(schema) && object.name().equals(name))
+                        .forEach(object -> tables.put(key, object));
+            }
+        }
+        return tables;
+    }
+
+    /** Returns the objects of a schema. Without one, it returns those of the current schema, and the other schemas. */
+    Collection<Candidate> objects(ShellToken schema) throws SQLException {
+        String schemaName = schema.isName() ? schema.name(catalog.names()) : catalog.currentSchema();
+        for (CatalogObject object : objects) {
+            if (object.schema().equals(schemaName)) {
+                add(name(object.name()), "", true);
+            }
+        }
+        if (!schema.isName()) {
+            for (String other : catalog.schemas()) {
+                if (!word.isEmpty() || !(other.equals(schemaName) || CatalogReader.isSystemSchema(other))) {
+                    add(name(other), ".", false);
+                }
+            }
+        }
+        return found.values();
+    }
+
+    /** Without a first letter, the functions and keywords would hide the columns. */
+    private void addOperands(Map<String, CatalogObject> tables) throws SQLException {
+        for (CatalogObject table : tables.values()) {
+            addColumns(table);
+        }
+        if (!word.isEmpty()) {
+            catalog.functions().forEach(function -> add(cased(function), "(", false));
+            catalog.routines().forEach(routine -> add(name(routine), "(", false));
+            addKeywords(SqlWords.IN_EXPRESSIONS);
+        }
+    }
+
+    private void addColumns(CatalogObject table) throws SQLException {
+        catalog.columnNames(table).forEach(column -> add(name(column), "", true));
+    }
+
+    private void addKeywords(Set<String> keywords) {
+        keywords.forEach(keyword -> add(cased(keyword), "", true));
+    }
+
+    /** Writes a name in the letter case of the user, unless this would make it another name. */
+    private String name(String stored) {
+        String name = catalog.sqlName(stored);
+        if (word.startsWith("\"") && !name.startsWith("\"")) {
+            return '"' + name + '"';
+        }
+        return catalog.names().folded(cased(name)).equals(stored) ? cased(name) : name;
+    }
+
+    private String cased(String text) {
+        return isLowerCase ? text.toLowerCase(Locale.ROOT) : text;
+    }
+
+    private void add(String text, String suffix, boolean isComplete) {
+        // A terminal would interpret the control characters of a name.
+        if (ScreenText.harmless(text).equals(text)) {
+            found.put(text + suffix, new Candidate(text + suffix, text + suffix, null, null, null, null, isComplete));
+        }
+    }
+}
