@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.server.cli.Main;
 import org.flotilladb.server.cli.shell.output.OutputFormat;
@@ -212,8 +214,10 @@ class OutputFormatTest {
     @Test
     @Tag("process")
     void millionRowsStreamInEachFormatWithSmallHeap(@TempDir Path folder) throws Exception {
+        // AUTO is one of TABLE and VERTICAL.
+        Set<OutputFormat> formats = EnumSet.complementOf(EnumSet.of(OutputFormat.AUTO));
         StringBuilder script = new StringBuilder();
-        for (OutputFormat format : OutputFormat.values()) {
+        for (OutputFormat format : formats) {
             script.append("""
                     .mode %s
                     \\o %s
@@ -224,6 +228,7 @@ class OutputFormatTest {
         Process shell = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
+                        "-XX:+UseSerialGC",
                         "-cp",
                         System.getProperty("java.class.path"),
                         Main.class.getName(),
@@ -239,7 +244,7 @@ class OutputFormatTest {
         } finally {
             shell.destroy();
         }
-        for (OutputFormat format : OutputFormat.values()) {
+        for (OutputFormat format : formats) {
             try (Stream<String> lines = Files.lines(folder.resolve(format.name()))) {
                 assertEquals(
                         1_000_000, lines.filter(line -> line.contains("row ")).count(), format.name());
