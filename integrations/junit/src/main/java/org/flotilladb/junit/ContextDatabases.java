@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.sql.DataSource;
 import org.flotilladb.server.node.testing.DisposableDatabase;
-import org.flotilladb.server.node.testing.DisposableDatabase.Template;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
@@ -30,7 +29,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
     /** Null after the start of the context. */
     private @Nullable DisposableDatabase starting;
 
-    private @Nullable Template template;
+    private @Nullable DatabaseCopies copies;
     private @Nullable RuntimeException failure;
 
     /** Between tests it is null until the application asks for a connection. */
@@ -46,7 +45,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
     @Override
     public synchronized DataSource getTargetDataSource() {
         try {
-            return (current != null ? current : open(1)).dataSource();
+            return (current != null ? current : open()).dataSource();
         } catch (SQLException e) {
             throw new IllegalStateException("The database of the test cannot be opened: " + e.getMessage(), e);
         }
@@ -72,7 +71,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
     private synchronized void finish(DisposableDatabase database) throws SQLException {
         current = null;
         try {
-            template = recipe.finish(database);
+            copies = new DatabaseCopies(recipe.finish(database), nodes);
         } catch (RuntimeException e) {
             failure = e;
         }
@@ -84,7 +83,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
         turn.lockInterruptibly();
         synchronized (this) {
             closeCurrent();
-            return open(nodes);
+            return open();
         }
     }
 
@@ -98,11 +97,11 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
         }
     }
 
-    private TestCluster open(int size) throws SQLException {
-        if (template == null) {
+    private TestCluster open() throws SQLException {
+        if (copies == null) {
             throw new SQLException("The database of the context is closed, or its setup has failed.", "08003", failure);
         }
-        TestCluster opened = new TestCluster(template.copy(size));
+        TestCluster opened = copies.take();
         current = opened;
         try (Connection connection = opened.dataSource().getConnection();
                 Statement statement = connection.createStatement()) {
@@ -150,10 +149,12 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
 
     @Override
     public synchronized void close() throws SQLException {
-        template = null;
-        if (current != null) {
-            current.close();
-            current = null;
+        try (DatabaseCopies ended = copies) {
+            copies = null;
+            if (current != null) {
+                current.close();
+                current = null;
+            }
         }
     }
 }

@@ -81,14 +81,25 @@ final class FlotillaExtension implements ParameterResolver {
                             .orElseThrow(
                                     () -> new ExtensionConfigurationException(context.getRequiredTestClass()
                                                     .getName() + " has no database: add @FlotillaTest to the class."));
-                    TestCluster cluster = new TestCluster(
-                            template(context, TemplateRecipe.of(test)).copy(test.nodes()));
+                    TestCluster cluster = copies(context, test).take();
                     return new Closing<>(cluster, cluster::close);
                 });
     }
 
-    private static Template template(ExtensionContext context, TemplateRecipe recipe) {
-        return stored(context.getRoot(), recipe, Template.class, () -> recipe.finish(recipe.begin("")));
+    /** A template lasts for all classes. The copy that is made ahead ends with its class, so that few of them exist. */
+    private static DatabaseCopies copies(ExtensionContext context, FlotillaTest test) {
+        ExtensionContext ofClass = context;
+        while (ofClass.getTestMethod().isPresent()) {
+            ofClass = ofClass.getParent().orElseThrow();
+        }
+        Closing<?> stored = stored(ofClass, test, Closing.class, () -> {
+            TemplateRecipe recipe = TemplateRecipe.of(test);
+            Template template =
+                    stored(context.getRoot(), recipe, Template.class, () -> recipe.finish(recipe.begin("")));
+            DatabaseCopies copies = new DatabaseCopies(template, test.nodes());
+            return new Closing<>(copies, copies);
+        });
+        return (DatabaseCopies) stored.value();
     }
 
     private static <T> T own(ExtensionContext context, Class<T> type, Callable<Closing<T>> open) {

@@ -26,7 +26,9 @@ class ManyTestsFigures {
     private static final int TABLES = 50;
     private static final int ROWS = 1000;
     private static final int TESTS = 1000;
-    private static final long MAX_GROWTH_BYTES = 4 << 20;
+    /** One database has more than 1 MB. JUnit itself keeps some kilobytes of each test. */
+    private static final long MAX_GROWTH_BYTES = 16 << 20;
+
     private static final List<String> SCRIPT = script();
 
     private static List<String> script() {
@@ -91,6 +93,25 @@ class ManyTestsFigures {
         }
     }
 
+    /** No test is long enough for the next copy to get ahead. */
+    @FlotillaTest(setup = Schema.class)
+    static class Empty {
+        static final long[] FLOTILLA_NS = new long[TESTS / 5];
+        static int done;
+        static long beganNs;
+
+        @BeforeEach
+        void begin() {
+            beganNs = System.nanoTime();
+        }
+
+        @RepeatedTest(value = TESTS / 5, name = "test")
+        void test(Connection connection) throws SQLException {
+            FLOTILLA_NS[done++] = System.nanoTime() - beganNs;
+            assertFalse(connection.isClosed());
+        }
+    }
+
     @Test
     void thousandTestsLeaveNoHeapAndNoThread() throws InterruptedException {
         assertEquals(Map.of("test", "ok"), TestRuns.run(Many.class));
@@ -101,8 +122,10 @@ class ManyTestsFigures {
                     "median of the first %d tests: %.1f ms, H2 %.1f ms, ratio %.2f%n",
                     tests, ownMs, h2Ms, ownMs / h2Ms);
         }
+        assertEquals(Map.of("test", "ok"), TestRuns.run(Empty.class));
+        System.out.printf("median of empty tests: %.1f ms%n", medianMs(Empty.FLOTILLA_NS, TESTS / 5));
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
-            if (thread.getName().contains("test-")) {
+            if (thread.getName().startsWith("flotilla")) {
                 thread.join(60_000);
                 assertFalse(thread.isAlive(), thread.getName());
             }
