@@ -74,6 +74,11 @@ public final class Main implements Runnable {
     private boolean verbose;
 
     public static void main(String[] args) {
+        System.exit(runWithLog(args));
+    }
+
+    /** Sets up the log and the standard streams of this process, and returns the exit code. */
+    static int runWithLog(String... args) {
         shortenNameCache();
         configureLog(args.length > 0 && args[0].equals("server"));
         System.setOut(utf8(FileDescriptor.out));
@@ -81,7 +86,7 @@ public final class Main implements Runnable {
         int code = run(System.out, System.err, args);
         System.out.flush();
         System.err.flush();
-        System.exit(code);
+        return code;
     }
 
     /** Nodes may change their addresses, for example in containers. By default, the JDK keeps an address for 30 s. */
