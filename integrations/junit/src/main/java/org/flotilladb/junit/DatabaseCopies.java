@@ -48,8 +48,7 @@ final class DatabaseCopies implements AutoCloseable {
         try {
             return taken == null ? null : taken.join();
         } catch (CompletionException e) {
-            throw new SQLException(
-                    "The template cannot be copied: " + e.getCause().getMessage(), e.getCause());
+            throw new SQLException("The template cannot be copied: " + e.getMessage(), e.getCause());
         }
     }
 
