@@ -15,7 +15,7 @@ public class PublicNames {
 
     public static void main(String[] functions) throws Exception {
         printTypes();
-        printCommand(new CommandLine(Class.forName("org.flotilladb.server.cli.Main")), "command");
+        printCommand(allCommands(), "command");
         // For an incomplete URL the driver lists the settings of all forms.
         for (String form : List.of("", "mem:x", "file:x", "//127.0.0.1/x")) {
             for (DriverPropertyInfo setting : new org.flotilladb.Driver().getPropertyInfo("jdbc:flotilla:" + form, new Properties())) {
@@ -88,6 +88,18 @@ public class PublicNames {
 
     private static boolean isVisible(int modifiers) {
         return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
+    }
+
+    /** The earlier commits list their commands in an annotation. Later ones add only those that a call needs. */
+    private static CommandLine allCommands() throws ReflectiveOperationException {
+        Class<?> main = Class.forName("org.flotilladb.server.cli.Main");
+        CommandLine declared = new CommandLine(main);
+        if (!declared.getSubcommands().isEmpty()) {
+            return declared;
+        }
+        Method forName = main.getDeclaredMethod("commandLine", String.class);
+        forName.setAccessible(true);
+        return (CommandLine) forName.invoke(null, "");
     }
 
     private static void printCommand(CommandLine command, String path) {
