@@ -51,7 +51,7 @@ class LogController {
         }
     }
 
-    /** When a leader dies, nobody may know whether a commit has succeeded. The unique column answers this at the next attempt. */
+    /** When a leader dies, the driver may not know whether a commit has succeeded. The unique column answers this at the next attempt. */
     private void insertOnce(String text) {
         UUID request = UUID.randomUUID();
         for (int attempt = 1; ; attempt++) {

@@ -119,7 +119,7 @@ public final class CatalogListings {
                 ORDER BY N"""), "Name", "Type", "Roles");
     }
 
-    /** A user who may not see the databases of the cluster gets the current one. */
+    /** Without the right to read FLOTILLA.DATABASES, the list has only the current database. */
     public TextListing databases() throws SQLException {
         if (catalog.isFlotilla()) {
             try {
