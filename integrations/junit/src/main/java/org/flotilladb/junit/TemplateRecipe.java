@@ -80,7 +80,6 @@ record TemplateRecipe(List<Class<? extends DatabaseSetup>> setup, List<String> s
         }
     }
 
-    /** RUNSCRIPT would replace the bytes that are no UTF-8 without a word. */
     private static String decode(byte[] bytes) throws IOException {
         // Both byte order marks of UTF-16 begin with a byte that UTF-8 never has.
         boolean isUtf16 = bytes.length > 1 && (bytes[0] ^ bytes[1]) == 1 && (bytes[0] | 1) == -1;

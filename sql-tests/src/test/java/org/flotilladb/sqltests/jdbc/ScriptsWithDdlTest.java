@@ -2,10 +2,14 @@ package org.flotilladb.sqltests.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -16,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Schema changes among other statements. The table does not fit a transaction, so each change must run as a job. */
 class ScriptsWithDdlTest {
@@ -67,6 +73,34 @@ class ScriptsWithDdlTest {
         Path file = Files.writeString(directory.resolve("change.sql"), "\ufeff" + SCRIPT);
         assertEquals(4, statement.executeUpdate("RUNSCRIPT FROM '" + file + "'"));
         assertEquals(199, number("SELECT SUM(is_transactional) FROM copied"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"windows-1252", "UTF-16"})
+    void fileInAnotherEncodingNeedsItsCharset(String charset, @TempDir Path directory)
+            throws SQLException, IOException {
+        String script = "DELETE FROM mails WHERE id < 0;\nUPDATE mails\nSET body = 'Zürich' WHERE id = 1;";
+        String run = "RUNSCRIPT FROM '"
+                + Files.writeString(directory.resolve("a.sql"), script, Charset.forName(charset)) + "'";
+        String message =
+                assertThrows(SQLException.class, () -> statement.execute(run)).getMessage();
+        assertTrue(
+                message.contains((charset.equals("UTF-16") ? "line 1" : "line 3") + " of the script is not in UTF-8"),
+                message);
+        assertEquals(0, number("SELECT COUNT(*) FROM mails WHERE body LIKE 'Z%'"));
+
+        statement.execute(run + " CHARSET '" + charset + "'");
+        assertEquals(1, number("SELECT COUNT(*) FROM mails WHERE body = 'Zürich'"));
+    }
+
+    @Test
+    void commentsOfAFileMayHaveAnyEncoding(@TempDir Path directory) throws SQLException, IOException {
+        String body = "\ufffd" + Character.toString(0x1f3ff).repeat(5_000);
+        Path file = Files.writeString(
+                directory.resolve("a.sql"), "-- Änderung\n/* für Köln */", StandardCharsets.ISO_8859_1);
+        Files.writeString(file, "UPDATE mails SET body = '" + body + "' WHERE id = 1;", StandardOpenOption.APPEND);
+        statement.execute("RUNSCRIPT FROM '" + file + "'");
+        assertEquals(1, number("SELECT COUNT(*) FROM mails WHERE body = '" + body + "'"));
     }
 
     @Test

@@ -1,7 +1,8 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.Reader;
+import java.nio.charset.Charset;
 import org.h2.command.Prepared;
 import org.h2.command.dml.RunScriptCommand;
 import org.h2.engine.SessionLocal;
@@ -9,24 +10,19 @@ import org.h2.message.DbException;
 
 /** The statements in the file of RUNSCRIPT, which H2 opens, decrypts and splits. Used by one thread. */
 public final class ScriptFile implements AutoCloseable {
-    private static final char BYTE_ORDER_MARK = '\ufeff';
-
     private final Prepared command;
+    private final Charset charset;
     private final ScriptStatements reader;
 
     /** Opens the file of a statement for which {@link #canRead} is true. */
     public ScriptFile(SessionLocal session, String sql) {
         session.getUser().checkAdmin();
         command = session.prepare(sql);
+        charset = (Charset) H2Fields.SCRIPT_CHARSET.get(command);
         boolean isOpen = false;
         try {
-            call("openInput", H2Fields.SCRIPT_CHARSET.get(command));
-            BufferedReader text = (BufferedReader) H2Fields.SCRIPT_READER.get(command);
-            text.mark(1);
-            if (text.read() != BYTE_ORDER_MARK) {
-                text.reset();
-            }
-            reader = new ScriptStatements(text);
+            call("openInput", ScriptDecoder.BYTES);
+            reader = new ScriptStatements(ScriptDecoder.decode((Reader) H2Fields.SCRIPT_READER.get(command), charset));
             isOpen = true;
         } catch (IOException e) {
             throw DbException.convertIOException(e, null);
@@ -51,7 +47,9 @@ public final class ScriptFile implements AutoCloseable {
 
     /** Returns the next statement, or null at the end. */
     public String next() {
-        return reader.next();
+        long line = reader.line();
+        String sql = reader.next();
+        return sql == null ? null : ScriptDecoder.check(sql, line, charset);
     }
 
     @Override

@@ -31,6 +31,11 @@ public final class ScriptStatements {
         });
     }
 
+    /** The line in which the text of the next statement begins. */
+    long line() {
+        return line;
+    }
+
     /** Returns the next statement, or null at the end. */
     public String next() {
         String sql = reader.readStatement();
