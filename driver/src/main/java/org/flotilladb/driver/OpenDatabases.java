@@ -10,12 +10,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
 import org.flotilladb.driver.jdbc.TimerThread;
+import org.flotilladb.driver.keyspace.CancellableWait;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.KeysRefusedException;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
@@ -40,6 +42,7 @@ import org.flotilladb.proto.CallerThread;
 final class OpenDatabases {
     static final String INIT_FEATURE = "INIT in a URL";
 
+    private static final long MAX_CLOSE_MS = 5000;
     private static final Map<String, Open> OPEN = new HashMap<>();
     private static final ProcessEnd PROCESS_END = new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll);
 
@@ -524,10 +527,27 @@ final class OpenDatabases {
         open.hideMetrics = () -> {};
         if (database != null) {
             try (BackupSchedules backups = open.backups) {
-                database.close();
+                if (keySpace.isOfThisProcess()) {
+                    database.close();
+                } else {
+                    closeInTime(database);
+                }
             } finally {
                 keySpace.close();
             }
+        }
+    }
+
+    /** Closing stores statistics and returns values of sequences. Neither is worth a long wait for a cluster that is gone. */
+    private static void closeInTime(SqlDatabase database) {
+        CancellableWait requests = new CancellableWait();
+        Future<?> limit = TimerThread.after(MAX_CLOSE_MS, () -> requests.breakOff("The database was closed"));
+        requests.enter();
+        try {
+            database.close();
+        } finally {
+            requests.leave();
+            limit.cancel(false);
         }
     }
 
