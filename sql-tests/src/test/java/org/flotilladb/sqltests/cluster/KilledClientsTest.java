@@ -58,6 +58,8 @@ class KilledClientsTest {
             "STORE_HEARTBEAT",
             "CHANGE_MEMBERS",
             "LOCK_WAITS",
+            "LIST_WAITS",
+            "INQUIRY",
             "SAFE_POINT",
             "SET_SETTINGS",
             "LIST_STORES",

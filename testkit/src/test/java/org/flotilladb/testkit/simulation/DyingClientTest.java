@@ -57,6 +57,8 @@ class DyingClientTest extends ReadScenario {
             "STORE_HEARTBEAT",
             "CHANGE_MEMBERS",
             "LOCK_WAITS",
+            "LIST_WAITS",
+            "INQUIRY",
             "SAFE_POINT",
             "SET_SETTINGS",
             "LIST_STORES",
