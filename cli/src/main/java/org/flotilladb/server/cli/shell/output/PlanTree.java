@@ -27,8 +27,12 @@ final class PlanTree {
             Pattern.compile("((?:\"[^\"]*+\"|[^\":(])++)(?:\\((.*?)\\))?(?:: (.*))?", Pattern.DOTALL);
 
     private String title;
-    private String figure = "";
     private boolean isTable;
+    /** H2 counts the rows that a table has returned, and the ends of its scans. 0 if the table was not read. */
+    private long scanCount;
+    /** Whether a query may stop before the end of its scans. */
+    private boolean isLimited;
+
     private final List<String> details = new ArrayList<>();
     private final List<PlanTree> inputs = new ArrayList<>();
 
@@ -45,8 +49,7 @@ final class PlanTree {
                 .anyMatch(token -> token.kind() != ShellToken.Kind.COMMENT
                         && (token.text().contains("/*") || token.text().contains("*/")));
         if (root.readsTable() && !isAmbiguous) {
-            root.figure = time;
-            root.printBranch("", "", out);
+            root.printBranch("", "", time, false, out);
         } else {
             out.line(plan);
         }
@@ -62,13 +65,15 @@ final class PlanTree {
             if (token.is("(")
                     && (tableAt != i - 1 || ShellToken.at(tokens, i + 1).isIn(QUERY_STARTS))) {
                 int end = closing(tokens, i);
-                query.addSubqueries(query(tokens.subList(i + 1, end)));
+                PlanTree enclosed = query(tokens.subList(i + 1, end));
+                enclosed.isLimited |= ShellToken.at(tokens, i - 1).is("EXISTS");
+                query.addSubqueries(enclosed);
                 i = end;
             } else if (token.kind() == ShellToken.Kind.COMMENT) {
                 String note = token.text().replaceAll("^/\\*|\\*/$", "").strip();
                 Matcher count = SCAN_COUNT.matcher(note);
                 if (count.matches()) {
-                    table.figure = String.format(Locale.ROOT, "rows: %,d", Long.parseLong(count.group(1)));
+                    table.scanCount = Long.parseLong(count.group(1));
                 } else if (tableAt >= 0) {
                     table = table(tokens.subList(0, i), tableAt, note);
                     query.inputs.add(table);
@@ -78,9 +83,16 @@ final class PlanTree {
                 }
             } else if (token.isIn(CLAUSES) && !query.title.isEmpty()) {
                 query.details.add(text(tokens.subList(i, clauseEnd(tokens, i))));
+                query.isLimited |= token.is("FETCH");
                 tableAt = -1;
+            } else if (token.is("INSERT") && i == 0) {
+                // The target has no comment, because it is not read.
+                query.title = text(tokens.stream()
+                        .takeWhile(word -> !word.isIn(QUERY_STARTS))
+                        .toList());
             } else if (token.isIn(COMBINATIONS) || (token.isIn(VERBS) && query.title.isEmpty())) {
-                query.title = token.upper() + (ShellToken.at(tokens, i + 1).is("ALL") ? " ALL" : "");
+                ShellToken next = ShellToken.at(tokens, i + 1);
+                query.title = token.upper() + (next.is("ALL") || next.is("DISTINCT") ? " " + next.upper() : "");
             }
             if (token.isIn(BEFORE_TABLES)) {
                 tableAt = i;
@@ -104,13 +116,18 @@ final class PlanTree {
             nameAt = isDerived ? closing(tokens, nameAt) + 1 : nameAt + 1;
         }
         String join = ShellToken.at(tokens, keywordAt - 1).is("OUTER") ? "LEFT JOIN " : "JOIN ";
-        PlanTree table = new PlanTree(
-                (tokens.get(keywordAt).is("JOIN") ? join : "") + text(tokens.subList(nameAt, tokens.size())));
+        // H2 gives a query of WITH its own name as an alias.
+        boolean repeatsName = tokens.size() == nameAt + 2
+                && tokens.get(nameAt).is(tokens.get(nameAt + 1).text());
+        PlanTree table = new PlanTree((tokens.get(keywordAt).is("JOIN") ? join : "")
+                + text(tokens.subList(nameAt + (repeatsName ? 1 : 0), tokens.size())));
         table.isTable = true;
         List<ShellToken> inner = ShellToken.stream(note).toList();
         Matcher access = ACCESS.matcher(note);
         if (ShellToken.at(inner, 0).isIn(QUERY_STARTS)) {
             table.addSubqueries(query(inner));
+        } else if (note.equals("null")) {
+            table.details.add("the result of the previous run");
         } else if (access.matches()) {
             List<ShellToken> name = ShellToken.code(access.group(1));
             String index = ShellToken.at(name, name.size() - 1).unquoted();
@@ -168,7 +185,27 @@ final class PlanTree {
         return isTable || !inputs.isEmpty();
     }
 
-    private void printBranch(String branch, String indent, LineOutput out) throws IOException {
+    /** A joined table has a scan for each row before it, so only the first table of a query has a known number of ends. */
+    private String rows(PlanTree table, boolean isRepeated) {
+        boolean isExact = !isLimited && !isJoined(table) && !title.equals("MERGE");
+        return table.scanCount == 0
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        "rows: %s%,d%s",
+                        isExact ? "" : "at most ",
+                        table.scanCount - (isLimited ? 0 : 1),
+                        isRepeated ? " in the last run" : "");
+    }
+
+    private boolean isJoined(PlanTree input) {
+        return input.isTable
+                && inputs.subList(0, inputs.indexOf(input)).stream().anyMatch(before -> before.isTable);
+    }
+
+    /** @param isRepeated whether H2 may run this step several times. Each run starts the counts again */
+    private void printBranch(String branch, String indent, String figure, boolean isRepeated, LineOutput out)
+            throws IOException {
         String below = indent + (inputs.isEmpty() ? "   " : "│  ");
         out.styledLine(branch + out.bold(ScreenText.visible(title)) + (figure.isEmpty() ? "" : "  (" + figure + ")"));
         for (String detail : details) {
@@ -181,7 +218,17 @@ final class PlanTree {
         }
         for (int i = 0; i < inputs.size(); i++) {
             boolean isLast = i == inputs.size() - 1;
-            inputs.get(i).printBranch(indent + (isLast ? "└─ " : "├─ "), indent + (isLast ? "   " : "│  "), out);
+            PlanTree input = inputs.get(i);
+            boolean isSubquery = !input.isTable
+                    && !isTable
+                    && !ShellToken.head(title, 1).get(0).isIn(COMBINATIONS);
+            input.isLimited |= isLimited && !isSubquery;
+            input.printBranch(
+                    indent + (isLast ? "└─ " : "├─ ") + (isSubquery ? "subquery " : ""),
+                    indent + (isLast ? "   " : "│  "),
+                    rows(input, isRepeated),
+                    isRepeated || isSubquery || isJoined(input),
+                    out);
         }
     }
 }
