@@ -13,13 +13,16 @@ import java.util.Properties;
 import org.flotilladb.server.cli.backup.BackupCommand;
 import org.flotilladb.server.cli.backup.RestoreCommand;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.recover.RecoverCommand;
+import org.flotilladb.server.cli.shell.terminal.TerminalScreen;
 import org.flotilladb.server.cli.transfer.ExportCommand;
 import org.flotilladb.server.cli.transfer.ImportCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.MaxValuesExceededException;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
@@ -79,6 +82,9 @@ public final class Main implements Runnable {
 
     /** Sets up the log and the standard streams of this process, and returns the exit code. */
     static int runWithLog(String... args) {
+        if (args.length == 2 && args[0].equals("shell") && TerminalDetection.isInteractive()) {
+            TerminalScreen.preload();
+        }
         shortenNameCache();
         configureLog(args.length > 0 && args[0].equals("server"));
         System.setOut(utf8(FileDescriptor.out));
@@ -166,6 +172,9 @@ public final class Main implements Runnable {
         String message = e instanceof UnmatchedArgumentException unmatched
                 ? unmatched(unmatched)
                 : ErrorFormatter.oneLine(String.valueOf(e.getMessage())).replaceFirst("^Error: ", "");
+        if (e instanceof MaxValuesExceededException) {
+            message = "an option that takes one value is given twice";
+        }
         String end = message.endsWith(".") || message.endsWith("?") ? "" : ".";
         e.getCommandLine()
                 .getErr()
@@ -185,7 +194,9 @@ public final class Main implements Runnable {
                             .orElse("");
         }
         if (command.getSubcommands().isEmpty()) {
-            return "'" + argument + "' is one argument too many; use quotes for an argument with blanks";
+            return "'" + argument + "' is one argument too many; "
+                    + (command.getCommand() instanceof ShellCommand ? "put -c before SQL, and " : "")
+                    + "use quotes for an argument with blanks";
         }
         List<String> near = e.getSuggestions();
         return "there is no command '" + argument + "'; "

@@ -212,7 +212,8 @@ final class ShellCommand implements Callable<Integer> {
             Progress.listen(progress::print);
             display.note("Flotilla shell " + Main.ownVersion() + " for " + database.publicUrl()
                     + "\n\\? lists the commands, \\q leaves.");
-            Path history = Path.of(System.getProperty("user.home"), ".flotilla_history");
+            Path history =
+                    Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")), ".flotilla_history");
             new InteractiveShell(screen, session, history).run(progress::restart);
             return 0;
         }
@@ -224,6 +225,7 @@ final class ShellCommand implements Callable<Integer> {
         try {
             boolean succeeded =
                     options.isSingleTransaction() ? session.runInOneTransaction(in, name) : session.runScript(in, name);
+            session.warnAboutUncommittedChanges();
             // A script of MySQL may succeed although its backslashes mean something else.
             advice(start, name).ifPresent(advice -> System.err.println("Hint: " + advice));
             return succeeded ? 0 : 1;

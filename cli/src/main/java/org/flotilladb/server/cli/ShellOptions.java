@@ -17,6 +17,11 @@ final class ShellOptions {
     private OutputFormat format;
 
     @Option(
+            names = {"-t", "--no-header"},
+            description = "Omit the names of the columns in the formats tabs and csv.")
+    private boolean omitsHeader;
+
+    @Option(
             names = {"-1", "--single-transaction"},
             description = "Commit all statements together, or none after an error.")
     private boolean isSingleTransaction;
@@ -41,9 +46,10 @@ final class ShellOptions {
         if (variables.stream().anyMatch(variable -> variable.indexOf('=') < 1)) {
             throw new UsageException("--set wants NAME=VALUE");
         }
-        if (loadsDump && (format != null || isSingleTransaction || continuesOnError || !variables.isEmpty())) {
+        if (loadsDump
+                && (format != null || omitsHeader || isSingleTransaction || continuesOnError || !variables.isEmpty())) {
             throw new UsageException(
-                    "--dialect loads a dump, and works without --format, --single-transaction, --continue-on-error and --set");
+                    "--dialect loads a dump, and works without --format, --no-header, --single-transaction, --continue-on-error and --set");
         }
         if (isSingleTransaction && continuesOnError) {
             throw new UsageException("--single-transaction ends at the first error; omit it, or --continue-on-error");
@@ -57,6 +63,7 @@ final class ShellOptions {
         if (format != null) {
             session.display().setFormat(format);
         }
+        session.display().setShowsHeader(!omitsHeader);
         if (continuesOnError) {
             session.setVariable("ON_ERROR_STOP", "off");
         }

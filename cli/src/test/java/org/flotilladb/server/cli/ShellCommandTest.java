@@ -98,6 +98,26 @@ class ShellCommandTest {
     }
 
     @Test
+    void scriptThatForgetsItsCommitGetsAWarning() {
+        String script = "CREATE TABLE t (id INT); SET AUTOCOMMIT OFF; INSERT INTO t VALUES 1;";
+        assertEquals(
+                new CapturedMain(
+                        0, "", "Warning: the script has ended without COMMIT, so its last changes are rolled back\n"),
+                CapturedMain.run("shell", "jdbc:flotilla:mem:", "-c", script));
+        assertEquals(
+                new CapturedMain(0, "ID\n1\n", ""),
+                CapturedMain.run("shell", "jdbc:flotilla:mem:", "-c", script + "COMMIT; TABLE t"));
+    }
+
+    @Test
+    void headerCanBeOmitted() {
+        assertEquals(
+                "1\t2\n1,2\nA,B\n1,2\n",
+                CapturedMain.run("shell", MEMORY, "-t", "-c", "SELECT 1 a, 2 b;\n.mode csv\n\\g\n.headers on\n\\g")
+                        .out());
+    }
+
+    @Test
     void continueOnErrorRunsTheRestAndFails() {
         String inserts = "INSERT INTO t VALUES 1; INSERT INTO t VALUES 1; INSERT INTO t VALUES 2;".repeat(2);
         CapturedMain run = CapturedMain.run(

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.shell;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.server.cli.common.CliException;
 
 /** The commands of the shell, with their names and their help. {@code MetaCommandRunner} runs them. */
@@ -28,6 +29,7 @@ public enum MetaCommand {
     WATCH("\\watch", "[SECONDS] [c=COUNT]", "repeat the last statement until Ctrl-C"),
     MODE(".mode", "[FORMAT]", "show or set the format of results"),
     EXPANDED("\\x", "[on|off|auto]", "show a line for each value"),
+    HEADER(".headers", "[on|off]", "show the names of columns in tabs and csv"),
     OUTPUT("\\o \\out .output", "[FILE]", "write results to a file, or show them again"),
     TIMING("\\timing .timer", "[on|off]", "show the time of each statement"),
     SET("\\set", "[NAME [VALUE]]", "set a variable for :NAME, :'NAME' and :\"NAME\""),
@@ -36,6 +38,19 @@ public enum MetaCommand {
     SYNTAX("\\h \\help", "[TOPIC]", "show the syntax of a statement or function"),
     HELP("\\? .help", "", "show this help"),
     QUIT("\\q \\quit .quit .exit", "", "leave; also exit, quit and Ctrl-D");
+
+    /** Commands of psql and SQLite, and what does their job here. */
+    private static final Map<String, String> ALTERNATIVES = Map.of(
+            "\\a", ".mode tabs",
+            "\\t", ".headers off",
+            "\\pset", ".mode",
+            "\\gx", "\\x, and then \\g",
+            "\\ir", "\\i",
+            "\\df", "TABLE INFORMATION_SCHEMA.ROUTINES;",
+            "\\dp", "TABLE INFORMATION_SCHEMA.RIGHTS;",
+            "\\conninfo", "SELECT DATABASE(), CURRENT_USER;",
+            ".import", "\\copy TABLE FROM FILE",
+            ".dump", "SCRIPT;");
 
     private final String names;
     private final String arguments;
@@ -52,7 +67,10 @@ public enum MetaCommand {
         return Arrays.stream(values())
                 .filter(command -> command.names().contains(name))
                 .findFirst()
-                .orElseThrow(() -> new CliException("there is no command " + name + "; \\? lists the commands"));
+                .orElseThrow(() -> new CliException("there is no command " + name + "; "
+                        + (ALTERNATIVES.containsKey(name)
+                                ? "use " + ALTERNATIVES.get(name)
+                                : "\\? lists the commands")));
     }
 
     /** The name, and then the aliases. */

@@ -25,9 +25,9 @@ import org.flotilladb.server.cli.shell.text.MetaCommandText;
 /** Runs one line with a command of the shell. Used by one thread. */
 final class MetaCommandRunner {
     private static final String NODES =
-            "SELECT STORE_ID, ADDRESS, STATE, ALIVE, REGIONS, LEADERS, SIZE_BYTES FROM FLOTILLA.STORES ORDER BY ADDRESS";
+            "SELECT STORE_ID, ADDRESS, STATE, ALIVE, REGIONS, LEADERS FROM FLOTILLA.STORES ORDER BY ADDRESS";
     private static final String REGIONS =
-            "SELECT REGION_ID, KEY_RANGE, LEADER, PEERS, SIZE_BYTES FROM FLOTILLA.REGIONS";
+            "SELECT REGION_ID, KEY_RANGE, LEADER, REPLACE(PEERS, ',', ', ') PEERS, SIZE_BYTES FROM FLOTILLA.REGIONS";
     private static final String OF_TABLE = " WHERE REGION_ID IN (SELECT REGION_ID FROM FLOTILLA_REGIONS(?))";
     private static final String JOBS =
             "SELECT JOB_ID, KIND, STATE, PERCENT_DONE, DESCRIPTION, ERROR FROM FLOTILLA.JOBS ORDER BY JOB_ID";
@@ -91,6 +91,10 @@ final class MetaCommandRunner {
             case WATCH -> succeeded = watch();
             case MODE -> setFormat(text.argument().isEmpty() ? display.format() : format(text.argument()));
             case EXPANDED -> expand();
+            case HEADER -> {
+                display.setShowsHeader(toggled(display.showsHeader()));
+                display.note("The header of tabs and csv is " + (display.showsHeader() ? "on." : "off."));
+            }
             case OUTPUT -> redirect();
             case TIMING -> {
                 display.setShowsTime(toggled(display.showsTime()));
@@ -142,7 +146,7 @@ final class MetaCommandRunner {
             throw new CliException("too many arguments; the command is " + MetaCommand.CONNECT.usage());
         }
         if (database.inTransaction() && database.connection().isValid(2)) {
-            throw new CliException("a transaction is open; end it with COMMIT or ROLLBACK, and turn autocommit on");
+            throw new CliException("a transaction is open; end it with COMMIT or ROLLBACK, or with SET AUTOCOMMIT ON");
         }
         ShellDialog dialog = session.dialog();
         try {
@@ -252,6 +256,8 @@ final class MetaCommandRunner {
             display.close();
         } else if (text.argument().startsWith("|")) {
             throw new CliException(text.name() + " writes to a file, and not to a program");
+        } else if (Files.notExists(text.file().toAbsolutePath().resolveSibling("."))) {
+            throw new CliException("the directory of " + text.file() + " does not exist");
         } else {
             display.redirect(text.file());
         }

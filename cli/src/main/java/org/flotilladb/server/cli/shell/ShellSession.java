@@ -17,6 +17,7 @@ import java.util.Deque;
 import java.util.Locale;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
+import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
 import org.flotilladb.server.cli.shell.text.MetaCommandText;
 import org.flotilladb.server.cli.shell.text.ShellVariables;
@@ -78,10 +79,22 @@ public final class ShellSession {
         return succeeded;
     }
 
+    /** Called after the last script. A forgotten COMMIT would otherwise look like a success. */
+    public void warnAboutUncommittedChanges() throws SQLException {
+        if (database.inTransaction()
+                && !database.connection().isClosed()
+                && new CatalogReader(database.connection()).hasUncommittedChanges()) {
+            display.warning("the script has ended without COMMIT, so its last changes are rolled back");
+        }
+    }
+
     /** Runs what the user has entered at the prompt. */
     public void runTyped(String text) throws IOException {
         cancel.clear();
-        run(StatementSplitter.ofTyped(new StringReader(text)), null);
+        StatementSplitter entries = StatementSplitter.ofTyped(new StringReader(text));
+        if (!run(entries, null) && entries.next() != null) {
+            display.note("The rest of the input was not run.");
+        }
     }
 
     /** Notes that the statements now come from this file, which {@code \i} must not run again. */

@@ -41,6 +41,8 @@ class InteractiveShellTest {
         keeper.createStatement().execute("""
                 CREATE TABLE ships (id INT PRIMARY KEY, name VARCHAR, "Home Port" VARCHAR);
                 CREATE TABLE "my table" ("order" INT);
+                CREATE SEQUENCE serials;
+                CREATE VIEW sunk AS SELECT 1;
                 CREATE SCHEMA harbor;
                 CREATE TABLE harbor.berths (depth INT);
                 CREATE USER bob PASSWORD 'a!b c'""");
@@ -89,7 +91,13 @@ class InteractiveShellTest {
             insert into ships (nam~                    | insert into ships (name
             create index on sh~                        | create index on ships
             call flotilla_rea~                         | call flotilla_ready(
-            select 'from sh~x                          | select 'from shx
+            select 1 -- from sh~x                      | select 1 -- from shx
+            delete ~sh~                                | delete from ships
+            update harbor.berths ~d~                   | update harbor.berths set depth
+            create ta~                                 | create table
+            select * from ships order ~nam~            | select * from ships order by name
+            select next value for s~                   | select next value for serials
+            drop view s~                               | drop view sunk
             \\wat~                                     | \\watch
             \\d harbor.~                               | \\d harbor.berths
             .mode mar~                                 | .mode markdown
@@ -100,6 +108,15 @@ class InteractiveShellTest {
             user.await(text -> text.replaceAll(" +", " ").equals("port=> " + line));
             user.type(CTRL_C);
             user.awaitPrompt();
+        }
+    }
+
+    @Test
+    void pastedTextKeepsItsTabsAndEndsAtItsFirstError() throws Exception {
+        try (TerminalUser user = user(NO_PAGER)) {
+            assertTrue(user.enter("SELECT\r\t'a\tb' AS t;").contains("\na\\tb\n"));
+            assertTrue(user.enter("SELECT 1/0; SELECT 2;").contains("The rest of the input was not run."));
+            assertFalse(user.enter("SELECT 2; SELECT 1/0;").contains("The rest"));
         }
     }
 

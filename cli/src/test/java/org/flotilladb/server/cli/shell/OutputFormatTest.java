@@ -86,6 +86,16 @@ class OutputFormatTest {
     }
 
     @Test
+    void emptyResultNamesItsColumnsAlsoIfTheyDoNotFit() throws Exception {
+        assertEquals("FIRST\nSECOND\n(0 rows)\n", shown(10, "SELECT 1 AS first, 2 AS \"SECOND\" WHERE FALSE"));
+    }
+
+    @Test
+    void tableShowsWhereTheElementsOfAnArrayEnd() throws Exception {
+        assertTrue(shown(80, "SELECT ARRAY['a, b', 'null', NULL] AS a").contains("\n[\"a, b\",\"null\",null]\n"));
+    }
+
+    @Test
     void headerIsRepeatedOnlyIfLaterRowsAreWider() throws Exception {
         assertEquals(
                 2 + 2000 + 1,
@@ -168,20 +178,38 @@ class OutputFormatTest {
                 │  WHERE A.N > (subquery)
                 │  ORDER BY 1
                 │  index sorted
-                ├─ PUBLIC.T A  (rows: 3)
+                ├─ PUBLIC.T A  (rows: 2)
                 │     index PRIMARY_KEY_5
-                ├─ LEFT JOIN PUBLIC."a view" V  (rows: 2)
+                ├─ LEFT JOIN PUBLIC."a view" V  (rows: at most 1)
                 │  └─ SELECT
                 │     │  WHERE ID IS NOT DISTINCT FROM ?1
                 │     │  GROUP BY ID
                 │     │  group sorted
-                │     └─ PUBLIC.T  (rows: 2)
+                │     └─ PUBLIC.T  (rows: 1 in the last run)
                 │           index PRIMARY_KEY_5: ID IS NOT DISTINCT FROM ?1
-                └─ SELECT
-                   └─ PUBLIC.T  (rows: 3)
+                └─ subquery SELECT
+                   └─ PUBLIC.T  (rows: 2 in the last run)
                          full scan
                 """, shown(0, setup + ".mode table\n" + explain));
         assertTrue(shown(0, setup + explain).startsWith("PLAN\nSELECT\\n"));
+    }
+
+    @Test
+    void planNamesItsTargetAndClaimsNoExactRowsAfterALimit() throws Exception {
+        assertEquals("""
+                INSERT INTO PUBLIC.T
+                └─ PUBLIC.T
+                      full scan
+                SELECT DISTINCT  (time: T ms)
+                │  FETCH FIRST 2 ROWS ONLY
+                └─ PUBLIC.T  (rows: at most 2)
+                      full scan
+                """, shown(0, """
+                CREATE TABLE t (n INT) AS VALUES 1, 2, 3;
+                .mode table
+                EXPLAIN INSERT INTO t SELECT n FROM t;
+                EXPLAIN ANALYZE SELECT DISTINCT n FROM t LIMIT 2;
+                """));
     }
 
     @Test
@@ -192,7 +220,7 @@ class OutputFormatTest {
         assertEquals("""
                 SELECT
                 │  WHERE N = 'x'
-                └─ T  (rows: 1,200)
+                └─ T  (rows: 1,199)
                       index I: N = ')'
                       read: at a timestamp, by the leader a:1; not local, because it's (too) old; filtered at the Stores
                 """, shownPlan(plan.formatted("x")));

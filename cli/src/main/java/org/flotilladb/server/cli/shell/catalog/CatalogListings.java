@@ -26,6 +26,9 @@ public final class CatalogListings {
         if (patternText.isEmpty()) {
             return List.of(list(object -> true));
         }
+        if (matching(object -> true).isEmpty() && !indexes().rows().isEmpty()) {
+            return List.of(indexes());
+        }
         List<TextListing> descriptions = new ArrayList<>();
         for (CatalogObject object : existing()) {
             descriptions.add(

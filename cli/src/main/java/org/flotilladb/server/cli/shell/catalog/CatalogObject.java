@@ -11,11 +11,11 @@ public record CatalogObject(String schema, String name, String type, String comm
         return type.endsWith("table") || type.endsWith("temporary");
     }
 
-    boolean isView() {
+    public boolean isView() {
         return type.endsWith("view");
     }
 
-    boolean isSequence() {
+    public boolean isSequence() {
         return type.equals("sequence");
     }
 }

@@ -64,6 +64,11 @@ public final class CatalogReader {
         }
     }
 
+    /** JDBC cannot tell, so the answer for other databases is false. */
+    public boolean hasUncommittedChanges() throws SQLException {
+        return isH2() && !query("SELECT 1 WHERE TRANSACTION_ID() IS NOT NULL").isEmpty();
+    }
+
     public String currentSchema() throws SQLException {
         return Objects.requireNonNullElse(connection.getSchema(), "");
     }
@@ -83,15 +88,26 @@ public final class CatalogReader {
             }
         }
         if (isH2()) {
-            query("SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, REMARKS FROM INFORMATION_SCHEMA.SEQUENCES")
-                    .forEach(row -> objects.add(new CatalogObject(row.get(0), row.get(1), "sequence", row.get(2))));
+            // The metadata of H2 lists neither.
+            query("""
+                    SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, 'sequence', REMARKS FROM INFORMATION_SCHEMA.SEQUENCES
+                    UNION ALL SELECT TABLE_SCHEMA, TABLE_NAME, 'local temporary', REMARKS FROM INFORMATION_SCHEMA.TABLES
+                        WHERE TABLE_TYPE = 'LOCAL TEMPORARY'""").forEach(row -> objects.add(new CatalogObject(row.get(0), row.get(1), row.get(2), row.get(3))));
         }
         objects.sort(Comparator.comparing(CatalogObject::schema).thenComparing(CatalogObject::name));
         return objects;
     }
 
     public List<String> columnNames(CatalogObject table) throws SQLException {
-        return column(columns(table, "COLUMN_NAME"));
+        return column(
+                isH2()
+                        ? ofTable("SELECT COLUMN_NAME FROM INFORMATION_SCHEMA.COLUMNS", table, "")
+                        : columns(table, "COLUMN_NAME"));
+    }
+
+    /** Runs a query of H2's INFORMATION_SCHEMA for one table. */
+    List<List<String>> ofTable(String select, CatalogObject table, String order) throws SQLException {
+        return query(select + " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? " + order, table.schema(), table.name());
     }
 
     /** Returns these fields of {@link DatabaseMetaData#getColumns} for each column. */

@@ -20,7 +20,32 @@ final class TableDescription {
     private static final int UNLIMITED_LENGTH = 1_000_000_000;
 
     private static final int UNLIMITED_DIGITS = 100_000;
-    private static final String OF_TABLE = " WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?";
+    /** The names that people write. Those of the standard would wrap in 80 columns. */
+    private static final Map<String, String> SHORT_TYPES = Map.of(
+            "CHARACTER VARYING", "VARCHAR",
+            "BINARY VARYING", "VARBINARY",
+            "CHARACTER LARGE OBJECT", "CLOB",
+            "BINARY LARGE OBJECT", "BLOB");
+
+    /** JDBC's metadata lacks invisible columns, domains, and the ways in which H2 computes a value. */
+    private static final String COLUMNS_OF_H2 = """
+            SELECT COLUMN_NAME,
+                COALESCE(DOMAIN_NAME, DATA_TYPE_SQL(TABLE_SCHEMA, TABLE_NAME, 'TABLE', DTD_IDENTIFIER)),
+                IS_NULLABLE,
+                CONCAT_WS(' ', CASE WHEN IS_IDENTITY = 'YES' THEN 'identity' END, LOWER(IDENTITY_GENERATION),
+                    CASE WHEN IS_GENERATED = 'ALWAYS' THEN 'generated as' END, GENERATION_EXPRESSION, COLUMN_DEFAULT,
+                    CASE WHEN COLUMN_ON_UPDATE IS NOT NULL THEN 'on update' END, COLUMN_ON_UPDATE,
+                    CASE WHEN NOT IS_VISIBLE THEN 'invisible' END),
+                REMARKS
+            FROM INFORMATION_SCHEMA.COLUMNS""";
+
+    private static final String TRIGGERS_OF_H2 = """
+            SELECT * FROM (
+                SELECT CONCAT_WS(' ', TRIGGER_NAME, ACTION_TIMING, LISTAGG(EVENT_MANIPULATION, ', '), 'FOR EACH',
+                        ACTION_ORIENTATION, JAVA_CLASS),
+                    EVENT_OBJECT_SCHEMA TABLE_SCHEMA, EVENT_OBJECT_TABLE TABLE_NAME
+                FROM INFORMATION_SCHEMA.TRIGGERS
+                GROUP BY TRIGGER_NAME, ACTION_TIMING, ACTION_ORIENTATION, JAVA_CLASS, TABLE_SCHEMA, TABLE_NAME)""";
 
     private final CatalogReader catalog;
     private final CatalogObject table;
@@ -49,19 +74,34 @@ final class TableDescription {
         } else {
             addNotes("Query:", fromH2("SELECT VIEW_DEFINITION FROM INFORMATION_SCHEMA.VIEWS"));
         }
+        addNotes("Triggers:", fromH2(TRIGGERS_OF_H2));
+        List<List<String>> columns = new ArrayList<>();
+        List<String> comments = new ArrayList<>();
+        for (List<String> row :
+                catalog.isH2() ? catalog.ofTable(COLUMNS_OF_H2, table, "ORDER BY ORDINAL_POSITION") : columns()) {
+            String name = catalog.sqlName(row.get(0));
+            columns.add(List.of(name, shortType(row.get(1)), row.get(2).equals("NO") ? "not null" : "", row.get(3)));
+            if (!row.get(4).isEmpty()) {
+                comments.add(name + ": " + row.get(4));
+            }
+        }
+        addNotes("Comments:", comments);
         String title = table.type().substring(0, 1).toUpperCase(Locale.ROOT)
                 + table.type().substring(1) + " "
                 + catalog.sqlName(table.schema(), table.name())
                 + (table.comment().isEmpty() ? "" : ": " + table.comment());
-        List<List<String>> columns = columns();
-        int count = columns.stream().allMatch(column -> column.get(4).isEmpty()) ? 4 : 5;
-        return new TextListing(
-                title,
-                List.of("Column", "Type", "Nullable", "Default", "Comment").subList(0, count),
-                columns,
-                notes);
+        return new TextListing(title, List.of("Column", "Type", "Nullable", "Default"), columns, notes);
     }
 
+    private static String shortType(String type) {
+        return SHORT_TYPES.entrySet().stream()
+                .filter(name -> type.startsWith(name.getKey()))
+                .map(name -> name.getValue() + type.substring(name.getKey().length()))
+                .findAny()
+                .orElse(type);
+    }
+
+    /** Returns the fields of {@link #COLUMNS_OF_H2} for other databases. */
     private List<List<String>> columns() throws SQLException {
         List<List<String>> columns = new ArrayList<>();
         for (List<String> row : catalog.columns(
@@ -79,9 +119,9 @@ final class TableDescription {
             String generated =
                     row.get(7).equals("YES") ? "identity" : row.get(8).equals("YES") ? "generated" : "";
             columns.add(List.of(
-                    catalog.sqlName(row.get(0)),
+                    row.get(0),
                     row.get(2) + size(Integer.parseInt(row.get(1)), row.get(2), row.get(3), row.get(4)),
-                    row.get(5).equals("NO") ? "not null" : "",
+                    row.get(5),
                     (generated + " " + row.get(6)).strip(),
                     row.get(9)));
         }
@@ -174,11 +214,11 @@ final class TableDescription {
         return groups.values();
     }
 
-    /** JDBC's metadata has neither checks nor the queries of views. */
+    /** JDBC's metadata has no checks, triggers or queries of views. */
     private List<String> fromH2(String query) throws SQLException {
         return !catalog.isH2()
                 ? List.of()
-                : catalog.query(query + OF_TABLE, table.schema(), table.name()).stream()
+                : catalog.ofTable(query, table, "").stream()
                         .flatMap(row -> row.get(0).lines())
                         .toList();
     }

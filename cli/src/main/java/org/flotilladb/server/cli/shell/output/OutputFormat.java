@@ -37,7 +37,7 @@ public enum OutputFormat {
     /** Prints rows for a command other than the shell: a table at a terminal, otherwise with tabs. */
     public static void printPlain(ResultSet rows, PrintStream out) throws SQLException {
         try (LineOutput lines = new LineOutput(out, null, () -> false)) {
-            (TerminalDetection.isInteractive() ? TABLE : TABS).print(rows, lines);
+            (TerminalDetection.isInteractive() ? TABLE : TABS).print(rows, true, lines);
         } catch (LineOutput.EndedException e) {
             // The reader has all that it wants, as after "| head".
         } catch (IOException e) {
@@ -46,13 +46,16 @@ public enum OutputFormat {
     }
 
     /** Returns the number of rows. */
-    long print(ResultSet rows, LineOutput out) throws SQLException, IOException {
+    long print(ResultSet rows, boolean hasHeader, LineOutput out) throws SQLException, IOException {
         return switch (this) {
             case TABLE -> new TablePrinter(new ResultColumns(rows), out, TablePrinter.Shape.WRAPPED).print();
             case AUTO -> new TablePrinter(new ResultColumns(rows), out, TablePrinter.Shape.UNWRAPPED).print();
             case VERTICAL -> new TablePrinter(new ResultColumns(rows), out, TablePrinter.Shape.VERTICAL).print();
-            case TABS -> printTabs(new ResultColumns(rows), out);
-            case CSV -> new ResultExport(rows).writeCsv(new CsvOutput(out, ',', true));
+            case TABS -> printTabs(new ResultColumns(rows), hasHeader, out);
+            case CSV -> {
+                CsvOutput csv = new CsvOutput(out, ',', true);
+                yield hasHeader ? new ResultExport(rows).writeCsv(csv) : new ResultExport(rows).writeCsvRows(csv);
+            }
             case JSON -> new ResultExport(rows).writeJsonArray(out);
             case JSONL -> new ResultExport(rows).writeJsonLines(out);
             case MARKDOWN -> printMarkdown(new ResultColumns(rows), out);
@@ -64,9 +67,12 @@ public enum OutputFormat {
         return this == TABLE || this == AUTO || this == VERTICAL || this == TABS;
     }
 
-    private static long printTabs(ResultColumns columns, LineOutput out) throws SQLException, IOException {
-        out.line(String.join(
-                "\t", columns.labels().stream().map(ScreenText::inOneLine).toList()));
+    private static long printTabs(ResultColumns columns, boolean hasHeader, LineOutput out)
+            throws SQLException, IOException {
+        if (hasHeader) {
+            out.line(String.join(
+                    "\t", columns.labels().stream().map(ScreenText::inOneLine).toList()));
+        }
         long count = 0;
         for (; columns.next(); count++) {
             StringJoiner line = new StringJoiner("\t");

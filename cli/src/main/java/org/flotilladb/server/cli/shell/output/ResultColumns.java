@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import org.flotilladb.server.cli.transfer.unload.ResultExport;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the values of a result as text. Columns count from 0. Used by one thread. */
@@ -62,6 +63,10 @@ final class ResultColumns {
     /** Like {@link #text}, but returns only the start of a long LOB, and says so. */
     @Nullable
     String shortText(int column) throws SQLException, IOException {
+        if (types[column] == Types.ARRAY) {
+            // The text of the driver has no quotes, so it hides where an element ends.
+            return new ResultExport(rows).json(column + 1);
+        }
         String start;
         if (types[column] == Types.BLOB) {
             try (InputStream in = rows.getBinaryStream(column + 1)) {

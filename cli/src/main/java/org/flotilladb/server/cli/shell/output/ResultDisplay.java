@@ -31,6 +31,7 @@ public final class ResultDisplay implements AutoCloseable {
     private OutputFormat format;
     private OutputFormat rowFormat;
     private boolean showsTime;
+    private boolean showsHeader = true;
     private @Nullable Supplier<OutputStream> pager;
     private boolean pages = true;
     private @Nullable OutputFile file;
@@ -78,6 +79,15 @@ public final class ResultDisplay implements AutoCloseable {
 
     public void setShowsTime(boolean showsTime) {
         this.showsTime = showsTime;
+    }
+
+    public boolean showsHeader() {
+        return showsHeader;
+    }
+
+    /** Whether the formats tabs and csv begin with the names of the columns. */
+    public void setShowsHeader(boolean showsHeader) {
+        this.showsHeader = showsHeader;
     }
 
     /** @param pager returns a stream for one result, whose closing waits for the user */
@@ -154,10 +164,12 @@ public final class ResultDisplay implements AutoCloseable {
                 if (hasText) {
                     lines.heading(listing.title());
                 }
-                format.print(listing.result(), lines);
+                format.print(listing.result(), showsHeader, lines);
                 if (hasText) {
-                    lines.line(String.join("\n", listing.notes())
-                            + (listing.notes().isEmpty() ? "" : "\n"));
+                    for (String note : listing.notes()) {
+                        lines.line(String.join("\n      ", ScreenText.wrap(note, Math.max(20, lines.columns() - 7))));
+                    }
+                    lines.line("");
                 }
             }
             return 0;
@@ -166,7 +178,7 @@ public final class ResultDisplay implements AutoCloseable {
 
     /** Shows the rows of a statement, and then their number. */
     public void showRows(ResultSet rows, long elapsedNs) throws SQLException, IOException {
-        long count = show(lines -> format.print(rows, lines));
+        long count = show(lines -> format.print(rows, showsHeader, lines));
         String stopped = cancelled.getAsBoolean() ? "Cancelled" : "Not all rows were shown";
         summary(count < 0 ? stopped : count == 1 ? "1 row" : count + " rows", elapsedNs);
     }

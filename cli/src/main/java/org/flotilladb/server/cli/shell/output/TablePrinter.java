@@ -107,6 +107,11 @@ final class TablePrinter {
             }
         }
         printWindow(window);
+        if (rowCount == 0 && shape == Shape.VERTICAL) {
+            for (Cell label : header) {
+                out.styledLine(out.bold(label.lines.get(0)));
+            }
+        }
         return rowCount;
     }
 

@@ -12,10 +12,12 @@ import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.ShellDialog;
 import org.flotilladb.server.cli.shell.ShellSession;
 import org.flotilladb.server.cli.shell.output.ScreenText;
+import org.flotilladb.server.cli.shell.text.ShellToken;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.UserInterruptException;
+import org.jline.reader.Widget;
 import org.jline.terminal.Terminal;
 
 /** The prompt: it reads statements over several lines, and hands them to the session. Used by one thread. */
@@ -46,6 +48,7 @@ public final class InteractiveShell implements ShellDialog {
                 // JLine would also change the blanks within literals.
                 .option(LineReader.Option.HISTORY_REDUCE_BLANKS, false)
                 .build();
+        reader.getKeyMaps().get(LineReader.MAIN).bind((Widget) this::tab, "\t");
         if (ShellHistory.prepare(historyFile)) {
             reader.setVariable(LineReader.HISTORY_FILE, historyFile);
         }
@@ -84,6 +87,18 @@ public final class InteractiveShell implements ShellDialog {
         if (session.database().inTransaction()) {
             session.display().note("Autocommit is off: uncommitted changes are rolled back.");
         }
+    }
+
+    /** Some terminals paste text as if it were typed. Its tabs in literals and at the start of a line must stay. */
+    private boolean tab() {
+        String before = reader.getBuffer().upToCursor();
+        int lineStart = before.lastIndexOf('\n') + 1;
+        boolean indents = lineStart > 0 && before.substring(lineStart).isBlank();
+        if (!PromptParser.isCommand(before) && (indents || ShellToken.kindAfter(before) == ShellToken.Kind.STRING)) {
+            reader.getBuffer().write('\t');
+            return true;
+        }
+        return reader.getBuiltinWidgets().get(LineReader.EXPAND_OR_COMPLETE).apply();
     }
 
     /** Runs on the thread that has opened the database, while the user may be typing. */

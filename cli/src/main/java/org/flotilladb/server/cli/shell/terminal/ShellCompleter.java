@@ -77,7 +77,7 @@ final class ShellCompleter implements Completer {
             } else if (wantsName(before)) {
                 List<ShellToken> tokens = ShellToken.code(
                         before.substring(0, wordStart).stripLeading().substring(words[0].length()));
-                candidates.addAll(sql(line.word()).objects(ShellToken.at(tokens, tokens.size() - 2)));
+                candidates.addAll(sql(line.word()).objects(ShellToken.at(tokens, tokens.size() - 2), object -> true));
             } else if (words[0].equals("\\copy") && words.length == 3) {
                 Stream.of("from", "to").map(Candidate::new).forEach(candidates::add);
             } else if (WITH_FILE.contains(words[0])) {
@@ -98,7 +98,7 @@ final class ShellCompleter implements Completer {
         return switch (command) {
             case ".mode" -> Arrays.stream(OutputFormat.values()).map(String::valueOf);
             case "\\x" -> Stream.of("on", "off", "auto");
-            case "\\timing" -> Stream.of("on", "off");
+            case "\\timing", ".headers" -> Stream.of("on", "off");
             case "\\h" -> SqlWords.STATEMENTS.stream();
             default -> Stream.of();
         };

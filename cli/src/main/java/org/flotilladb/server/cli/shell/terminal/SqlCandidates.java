@@ -11,6 +11,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.flotilladb.server.cli.shell.catalog.CatalogObject;
 import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.output.ScreenText;
@@ -28,6 +30,32 @@ final class SqlCandidates {
             "SELECT DISTINCT WHERE AND OR NOT ON BY HAVING QUALIFY SET CASE WHEN THEN ELSE BETWEEN LIKE CALL COLUMN");
     private static final Set<String> BEFORE_STATEMENT = SqlWords.words("EXPLAIN ANALYZE");
 
+    private static final String OBJECT_TYPES = "TABLE INDEX VIEW SEQUENCE SCHEMA USER ROLE TRIGGER DOMAIN ALIAS";
+    /** The keywords after the start of a statement, in which _ is a name. */
+    private static final Map<String, String> AFTER_START = Map.of(
+            "CREATE", OBJECT_TYPES + " UNIQUE OR LOCAL GLOBAL",
+            "ALTER", "TABLE INDEX VIEW SEQUENCE SCHEMA USER DOMAIN",
+            "DROP", OBJECT_TYPES,
+            "ALTER TABLE _", "ADD ALTER DROP RENAME SET",
+            "INSERT", "INTO",
+            "MERGE", "INTO",
+            "DELETE", "FROM",
+            "TRUNCATE", "TABLE",
+            "UPDATE _", "SET",
+            "SHOW", "TABLES COLUMNS SCHEMAS");
+    /** The keywords after a keyword, at any place. */
+    private static final Map<String, String> AFTER_KEYWORD = Map.of(
+            "ORDER", "BY",
+            "GROUP", "BY",
+            "PARTITION", "BY",
+            "INNER", "JOIN",
+            "CROSS", "JOIN",
+            "LEFT", "JOIN OUTER",
+            "RIGHT", "JOIN OUTER",
+            "OUTER", "JOIN",
+            "PRIMARY", "KEY",
+            "FOREIGN", "KEY");
+
     private final CatalogReader catalog;
     private final String word;
     private final List<CatalogObject> objects;
@@ -44,10 +72,7 @@ final class SqlCandidates {
 
     /** Returns the candidates for the word that begins at an index of the input. */
     Collection<Candidate> at(String input, int wordStart) throws SQLException {
-        // A further letter would belong to a literal or a comment that is still open.
-        ShellToken open = ShellToken.stream(input.substring(0, wordStart) + "x")
-                .reduce(ShellToken.NONE, (earlier, later) -> later);
-        if (open.kind() != ShellToken.Kind.WORD) {
+        if (ShellToken.kindAfter(input.substring(0, wordStart)) != ShellToken.Kind.WORD) {
             return List.of();
         }
         List<ShellToken> tokens = new ArrayList<>(ShellToken.code(input.substring(0, wordStart)));
@@ -67,18 +92,28 @@ final class SqlCandidates {
 
     private void addFor(List<ShellToken> tokens, int at) throws SQLException {
         ShellToken previous = ShellToken.at(tokens, at - 1);
-        if (at == 0 || (previous.isIn(BEFORE_STATEMENT) && tokens.get(0).is("EXPLAIN"))) {
+        String keywords = AFTER_KEYWORD.getOrDefault(previous.upper(), AFTER_START.get(start(tokens, at)));
+        if (keywords != null) {
+            addKeywords(SqlWords.words(keywords));
+        } else if (at == 0 || (previous.isIn(BEFORE_STATEMENT) && tokens.get(0).is("EXPLAIN"))) {
             addKeywords(SqlWords.STATEMENTS);
         } else if (previous.is(".")) {
             ShellToken qualifier = ShellToken.at(tokens, at - 2);
             CatalogObject table = tables(tokens).get(qualifier.name(catalog.names()));
             if (table == null || startsTable(tokens, at - 2)) {
-                objects(qualifier);
+                objects(qualifier, object -> true);
             } else {
                 addColumns(table);
             }
+        } else if (previous.is("SEQUENCE")
+                || (previous.is("FOR") && ShellToken.at(tokens, at - 2).is("VALUE"))) {
+            objects(ShellToken.NONE, CatalogObject::isSequence);
         } else if (startsTable(tokens, at)) {
-            objects(ShellToken.NONE);
+            objects(ShellToken.NONE, previous.is("VIEW") ? CatalogObject::isView : object -> !object.isSequence());
+        } else if (previous.is("SET") && tokens.get(0).is("UPDATE")) {
+            for (CatalogObject table : tables(tokens).values()) {
+                addColumns(table);
+            }
         } else if (previous.isIn(BEFORE_OPERAND) || isOperator(tokens, at - 1)) {
             addOperands(tables(tokens));
         } else {
@@ -88,6 +123,14 @@ final class SqlCandidates {
                 found.remove(cased("WHEN"));
             }
         }
+    }
+
+    /** Returns the words before an index as a key of {@link #AFTER_START}. */
+    private static String start(List<ShellToken> tokens, int at) {
+        return tokens.subList(0, at).stream()
+                .map(token -> token.isName() && !token.isIn(SqlWords.KEYWORDS) ? "_" : token.upper())
+                .collect(Collectors.joining(" "))
+                .replace("_ . _", "_");
     }
 
     private static boolean isOperator(List<ShellToken> tokens, int at) {
@@ -142,10 +185,10 @@ final class SqlCandidates {
     }
 
     /** Returns the objects of a schema. Without one, it returns those of the current schema, and the other schemas. */
-    Collection<Candidate> objects(ShellToken schema) throws SQLException {
+    Collection<Candidate> objects(ShellToken schema, Predicate<CatalogObject> kind) throws SQLException {
         String schemaName = schema.isName() ? schema.name(catalog.names()) : catalog.currentSchema();
         for (CatalogObject object : objects) {
-            if (object.schema().equals(schemaName)) {
+            if (object.schema().equals(schemaName) && kind.test(object)) {
                 add(name(object.name()), "", true);
             }
         }

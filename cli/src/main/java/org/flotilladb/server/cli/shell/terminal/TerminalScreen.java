@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.server.cli.shell.output.ShellScreen;
+import org.jline.reader.LineReaderBuilder;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
+import org.jline.terminal.impl.LineDisciplineTerminal;
 
 /** A terminal of JLine, with the environment variables that choose its colors, its pager and its editor. */
 public record TerminalScreen(Terminal terminal, Map<String, String> environment) implements ShellScreen, AutoCloseable {
@@ -21,6 +23,27 @@ public record TerminalScreen(Terminal terminal, Map<String, String> environment)
                 .encoding(StandardCharsets.UTF_8)
                 .build();
         return new TerminalScreen(terminal, System.getenv());
+    }
+
+    /**
+     * Lets another thread do what JLine does only once in a process: it loads its native library and its classes, and asks the system
+     * about the terminal. That takes a third of the time until the prompt appears.
+     */
+    public static void preload() {
+        Thread thread = new Thread(TerminalScreen::loadLineEditor, "flotilla-shell-preload");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private static void loadLineEditor() {
+        TerminalBuilder builder = TerminalBuilder.builder();
+        builder.getProviders(null, new IllegalStateException());
+        try (Terminal unused = new LineDisciplineTerminal(
+                "preload", builder.computeType(), OutputStream.nullOutputStream(), StandardCharsets.UTF_8)) {
+            LineReaderBuilder.builder().terminal(unused).build();
+        } catch (IOException e) {
+            // The real terminal reports what is wrong.
+        }
     }
 
     /** A terminal that does not know its size reports 0. */

@@ -52,6 +52,11 @@ public record ShellToken(Kind kind, String text, int start) {
         return Stream.iterate(next(sql, 0), token -> !token.text.isEmpty(), token -> next(sql, token.end()));
     }
 
+    /** Returns what a further letter would belong to, for example a literal that is still open. */
+    public static Kind kindAfter(String sql) {
+        return stream(sql + "x").reduce(NONE, (earlier, later) -> later).kind;
+    }
+
     public static ShellToken at(List<ShellToken> tokens, int index) {
         return index >= 0 && index < tokens.size() ? tokens.get(index) : NONE;
     }

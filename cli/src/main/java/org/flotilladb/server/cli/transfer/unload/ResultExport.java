@@ -45,6 +45,11 @@ public final class ResultExport {
             out.text(name);
         }
         out.endRow();
+        return writeCsvRows(out);
+    }
+
+    /** Like {@link #writeCsv}, without the header. */
+    public long writeCsvRows(CsvOutput out) throws IOException, SQLException {
         long rows = 0;
         for (; result.next(); rows++) {
             for (int i = 0; i < types.length; i++) {
@@ -74,14 +79,17 @@ public final class ResultExport {
                     }
                 }
             }
-            case ARRAY, ROW -> {
-                StringWriter text = new StringWriter();
-                try (JsonGenerator json = JSON.createGenerator(text)) {
-                    writeValue(json, result, type, column);
-                }
-                out.value(result.wasNull() ? null : text.toString());
-            }
+            case ARRAY, ROW -> out.value(json(column));
         }
+    }
+
+    /** Returns a value of the current row as JSON, or null for NULL. */
+    public String json(int column) throws IOException, SQLException {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = JSON.createGenerator(text)) {
+            writeValue(json, result, types[column - 1], column);
+        }
+        return result.wasNull() ? null : text.toString();
     }
 
     /** Returns the number of rows. */
