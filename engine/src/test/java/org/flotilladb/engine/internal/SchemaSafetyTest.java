@@ -527,7 +527,9 @@ public class SchemaSafetyTest {
         for (String definition : List.of(
                 "ALTER TABLE T ADD COLUMN C INT DEFAULT 1",
                 "CREATE INDEX I ON T(V)",
-                "CREATE OR REPLACE VIEW W AS SELECT 1 AS ONE")) {
+                "ALTER TABLE T ALTER COLUMN C SET DATA TYPE VARCHAR",
+                "ALTER TABLE T DROP COLUMN C",
+                "CREATE TABLE COPIED AS SELECT * FROM T; DROP TABLE T; ALTER TABLE COPIED RENAME TO T")) {
             reader.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             reader.setAutoCommit(false);
             check(reader, "SELECT COUNT(*) FROM T", "2");
@@ -540,6 +542,26 @@ public class SchemaSafetyTest {
             check(reader, "SELECT COUNT(*) FROM T WHERE V >= 0", "2");
             reader.rollback();
         }
+    }
+
+    /** Flyway holds its history in one transaction while another connection migrates. */
+    @ParameterizedTest
+    @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
+    void snapshotKeepsItsTablesWhileTheSameProcessChangesOthers(int level) throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession definer = fixture.session(process);
+        SqlSession reader = fixture.session(process);
+        reader.setTransactionIsolation(level);
+        reader.setAutoCommit(false);
+        check(reader, "SELECT ID FROM T FOR UPDATE", "1;2");
+        for (int i = 0; i < 40; i++) {
+            run(definer, "CREATE TABLE N" + i + " AS SELECT 1 AS ONE");
+        }
+        run(definer, "ALTER TABLE U ADD COLUMN C INT");
+        run(reader, "INSERT INTO T VALUES (3, 3)");
+        check(reader, "SELECT COUNT(*) FROM T", "3");
+        reader.commit();
+        check(definer, "SELECT COUNT(*) FROM T", "3");
     }
 
     private void runDdlAmong(SqlSession... writers) throws Exception {

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.catalog;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,6 +20,8 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * for many threads.
  */
 public final class MirrorVersion {
+    private static final int MAX_FENCED_TABLES = 10_000;
+
     private final AutonomousTransactions transactions;
     private final long databaseId;
     private final List<byte[]> versionAndAnnouncement;
@@ -32,6 +35,10 @@ public final class MirrorVersion {
 
     private volatile boolean retired;
     private final Set<Long> spoiled = ConcurrentHashMap.newKeySet();
+    /** The version of the last DDL statement on this mirror that has fenced a table. */
+    private final Map<Long, Long> fencedIn = new ConcurrentHashMap<>();
+
+    private volatile long forgottenUpTo;
 
     public MirrorVersion(AutonomousTransactions transactions, long databaseId) {
         this.transactions = transactions;
@@ -57,9 +64,25 @@ public final class MirrorVersion {
         return number;
     }
 
-    /** Called after a transaction of this mirror has committed a new version of the catalog. */
+    /** For a change of the catalog that has no mirror. */
     public void changedTo(long newVersion) {
         number = newVersion;
+    }
+
+    /** Called after a DDL statement on this mirror has committed the next version. */
+    public void changed(Collection<Long> fencedTables) {
+        long next = number + 1;
+        if (fencedIn.size() > MAX_FENCED_TABLES) {
+            forgottenUpTo = number;
+            fencedIn.clear();
+        }
+        fencedTables.forEach(table -> fencedIn.put(table, next));
+        number = next;
+    }
+
+    /** Returns whether no DDL statement on this mirror has changed a table that existed at an earlier version. */
+    public boolean isUnchangedSince(long table, long version) {
+        return fencedIn.getOrDefault(table, 0L) <= version && forgottenUpTo <= version;
     }
 
     public boolean isRetired() {

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.txn;
 
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -27,6 +28,9 @@ public final class SchemaCheck {
     /** The tables whose fences are checked at the commit. */
     private final Set<StoredTable> written = Collections.newSetFromMap(new IdentityHashMap<>());
 
+    /** The tables that have been read from the snapshot, and so are older than it. A new table has no fence that would tell. */
+    private final Set<Long> inSnapshot = new HashSet<>();
+
     SchemaCheck(MirrorVersion catalogVersion) {
         this.catalogVersion = catalogVersion;
     }
@@ -38,6 +42,7 @@ public final class SchemaCheck {
             read.clear();
             written.clear();
         }
+        inSnapshot.clear();
         changed = Set.of();
     }
 
@@ -70,8 +75,14 @@ public final class SchemaCheck {
                 || catalogVersion.isSpoiled(table.physicalId())) {
             throw stale(table);
         }
-        if (readsSnapshot && versionAtBegin != catalogVersion.number()) {
-            // Another session of this process has changed the objects of H2. They do not fit the rows of the snapshot.
+        if (!readsSnapshot) {
+            return;
+        }
+        long id = table.physicalId();
+        if (versionAtBegin == catalogVersion.number()) {
+            inSnapshot.add(id);
+        } else if (id == 0 || !inSnapshot.contains(id) || !catalogVersion.isUnchangedSince(id, versionAtBegin)) {
+            // Another session of this process has changed the objects of H2. They may not fit the rows of the snapshot.
             throw stale(table);
         }
     }

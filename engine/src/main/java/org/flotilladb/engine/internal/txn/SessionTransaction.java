@@ -706,7 +706,7 @@ public abstract class SessionTransaction {
         write.change.complete(ending);
         commits++;
         ending.commit();
-        catalogVersion.changedTo(catalogVersion.number() + 1);
+        catalogVersion.changed(write.change.fencedTables());
         if (pass.ddl() != null && pass.ddl().endsWithCommit() && write.fit == MirrorFit.FITS) {
             publishMirror();
         }
