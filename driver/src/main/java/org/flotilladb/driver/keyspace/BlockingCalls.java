@@ -42,7 +42,7 @@ public final class BlockingCalls {
     private static <T> T await(CompletableFuture<T> response, boolean outcome) {
         try {
             CancellableWait guard = response.isDone() ? null : CancellableWait.current();
-            return guard == null ? awaitResponse(response, true) : guard.await(response, outcome);
+            return guard == null ? awaitResponse(response, null) : guard.await(response, outcome);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof DbException cancelled) {
                 throw cancelled;
@@ -82,9 +82,9 @@ public final class BlockingCalls {
     /**
      * Waits like {@link CompletableFuture#get()}.
      *
-     * @param isInterruptible false to continue after an interrupt, and to leave the flag set
+     * @param onInterrupt null if an interrupt ends the wait. Otherwise the wait goes on, and leaves the flag set
      */
-    static <T> T awaitResponse(CompletableFuture<T> response, boolean isInterruptible)
+    static <T> T awaitResponse(CompletableFuture<T> response, Runnable onInterrupt)
             throws ExecutionException, InterruptedException {
         Error before = lastError;
         boolean interrupted = false;
@@ -99,10 +99,11 @@ public final class BlockingCalls {
                     }
                     failIfResponseMayBeLost(waitedMs);
                 } catch (InterruptedException e) {
-                    if (isInterruptible) {
+                    if (onInterrupt == null) {
                         throw e;
                     }
                     interrupted = true;
+                    onInterrupt.run();
                 }
             }
         } finally {

@@ -18,6 +18,7 @@ public final class CancellableWait {
     private boolean outcome;
     private boolean cancelled;
     private String broken;
+    private volatile boolean isInterrupted;
 
     static CancellableWait current() {
         return CURRENT.get();
@@ -27,6 +28,7 @@ public final class CancellableWait {
     public void enter() {
         synchronized (this) {
             cancelled = false;
+            isInterrupted = false;
         }
         CURRENT.set(this);
     }
@@ -52,8 +54,9 @@ public final class CancellableWait {
         }
     }
 
-    synchronized boolean isStopped() {
-        return cancelled || broken != null;
+    /** @param isStatement whether a statement commits by itself. Only then does an interrupt stop it */
+    synchronized boolean isStopped(boolean isStatement) {
+        return cancelled || broken != null || (isStatement && isInterrupted);
     }
 
     private static DbException cancellation() {
@@ -83,7 +86,7 @@ public final class CancellableWait {
             outcome = ofCommit;
         }
         try {
-            return BlockingCalls.awaitResponse(copy, !ofCommit);
+            return BlockingCalls.awaitResponse(copy, ofCommit ? () -> isInterrupted = true : null);
         } finally {
             synchronized (this) {
                 waiting = null;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -394,13 +395,12 @@ final class RegionKeyTransaction implements KeyTransaction {
     /** A cancellation cannot end a commit, but its wait for the locks of others. */
     private Void awaitCommitUnlessCancelled() {
         CancellableWait guard = calls.isOfSession() ? CancellableWait.current() : null;
-        if (guard != null) {
-            transaction.giveUpLocksIf(guard::isStopped);
-        }
+        BooleanSupplier isStopped = () -> guard != null && guard.isStopped(!mode.explicit());
+        transaction.giveUpLocksIf(isStopped);
         try {
             return awaitCommit();
         } catch (KeySpaceException e) {
-            boolean hasGivenUp = guard != null && e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT && guard.isStopped();
+            boolean hasGivenUp = e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT && isStopped.getAsBoolean();
             throw hasGivenUp
                     ? new KeySpaceException(
                             KeySpaceException.Kind.CANCELLED,

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What happens to one thread of an application concerns no other connection. */
 public class ApplicationThreadsTest {
@@ -115,14 +116,15 @@ public class ApplicationThreadsTest {
     }
 
     @Tag("heavy")
-    @Test
-    void waitingStatementDelaysNoValidationAndEndsByInterrupt() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waitingStatementDelaysNoValidationAndEndsByInterrupt(boolean autoCommit) throws Exception {
         String url = "jdbc:flotilla:mem:waiting;LOCK_TIMEOUT=600000";
         try (Connection holder = DriverManager.getConnection(url);
                 Connection waiter = DriverManager.getConnection(url)) {
             run(holder, TABLE);
             holder.setAutoCommit(false);
-            waiter.setAutoCommit(false);
+            waiter.setAutoCommit(autoCommit);
             run(holder, "UPDATE t SET n = 1");
             FutureTask<Integer> update = new FutureTask<>(() -> run(waiter, "UPDATE t SET n = 2"));
             Thread thread = new Thread(update);
@@ -138,6 +140,8 @@ public class ApplicationThreadsTest {
                                     .getCause())
                             .getSQLState());
             assertTrue(waiter.isValid(60));
+            holder.commit();
+            assertEquals(2, run(holder, "SELECT SUM(n) FROM t"));
         }
     }
 
