@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -104,9 +105,31 @@ public final class DatabaseAccess {
      * to a new database in memory.
      */
     public static String inMemory(String url, String name) throws SQLException {
+        return inMemory(url, name, true);
+    }
+
+    /** Creates the database of {@link #inMemory} with the schema that the URL names, and returns its first connection. */
+    public static Connection createInMemory(String url, String name) throws SQLException {
+        Connection first = connect(inMemory(url, name, false), null);
+        String schema = JdbcUrl.settings(url).get(UrlSetting.SCHEMA);
+        if (schema != null) {
+            try (Statement statement = first.createStatement()) {
+                // H2 reads the setting as SQL, too.
+                statement.execute("CREATE SCHEMA IF NOT EXISTS " + schema);
+            } catch (SQLException e) {
+                first.close();
+                throw e;
+            }
+        }
+        return first;
+    }
+
+    private static String inMemory(String url, String name, boolean keepsSchema) throws SQLException {
         StringBuilder result = new StringBuilder(JdbcUrl.PREFIX + JdbcUrl.Kind.MEMORY.form + name);
         JdbcUrl.settings(url).forEach((setting, value) -> {
-            if (setting != UrlSetting.IFEXISTS && setting.scope().fits(JdbcUrl.Kind.MEMORY.form)) {
+            if (setting != UrlSetting.IFEXISTS
+                    && (keepsSchema || setting != UrlSetting.SCHEMA)
+                    && setting.scope().fits(JdbcUrl.Kind.MEMORY.form)) {
                 result.append(';')
                         .append(setting.key())
                         .append('=')

@@ -1,2 +1,3 @@
 INSERT INTO boat (name, version) VALUES ('Bea', 0);
 CREATE SEQUENCE berth;
+CREATE SEQUENCE pier START WITH 100 MINVALUE 1;

@@ -19,12 +19,20 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 final class ContextDatabases extends DelegatingDataSource implements AutoCloseable {
     private record SequenceName(String schema, String name) {}
 
+    private record Position(long next, boolean rises) {
+        /** A test may have restarted the sequence, but the rows of the template come back. */
+        Position further(Position other) {
+            return (rises ? other.next > next : other.next < next) ? other : this;
+        }
+    }
+
     private final TemplateRecipe recipe;
     private final int nodes;
+    private final PoolSettings pool;
     private final ReentrantLock turn = new ReentrantLock();
 
     /** Hibernate keeps blocks of values from one test to the next, and would get them a second time from a sequence that began again. */
-    private final Map<SequenceName, Long> nextValues = new HashMap<>();
+    private final Map<SequenceName, Position> nextValues = new HashMap<>();
 
     /** Null after the start of the context. */
     private @Nullable DisposableDatabase starting;
@@ -35,15 +43,25 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
     /** Between tests it is null until the application asks for a connection. */
     private @Nullable TestCluster current;
 
-    ContextDatabases(TemplateRecipe recipe, int nodes, String applicationUrl) throws SQLException {
+    ContextDatabases(TemplateRecipe recipe, int nodes, String applicationUrl, PoolSettings pool) throws SQLException {
         this.recipe = recipe;
         this.nodes = nodes;
+        this.pool = pool;
         starting = recipe.begin(applicationUrl);
         current = new TestCluster(starting);
     }
 
     @Override
+    public Connection getConnection() throws SQLException {
+        return pool.applyTo(super.getConnection());
+    }
+
+    @Override
     public synchronized DataSource getTargetDataSource() {
+        String method = FlotillaExtension.BEFORE_ALL.get();
+        if (method != null) {
+            throw new IllegalStateException(FlotillaExtension.whyNoDatabase(method));
+        }
         try {
             return (current != null ? current : open()).dataSource();
         } catch (SQLException e) {
@@ -105,12 +123,13 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
         current = opened;
         try (Connection connection = opened.dataSource().getConnection();
                 Statement statement = connection.createStatement()) {
-            for (Map.Entry<SequenceName, Long> sequence : sequences(statement).entrySet()) {
-                Long next = nextValues.getOrDefault(sequence.getKey(), sequence.getValue());
+            for (Map.Entry<SequenceName, Position> sequence :
+                    sequences(statement).entrySet()) {
+                Position next = nextValues.merge(sequence.getKey(), sequence.getValue(), Position::further);
                 if (!next.equals(sequence.getValue())) {
                     statement.execute(
                             "ALTER SEQUENCE " + quoted(sequence.getKey().schema()) + "."
-                                    + quoted(sequence.getKey().name()) + " RESTART WITH " + next);
+                                    + quoted(sequence.getKey().name()) + " RESTART WITH " + next.next());
                 }
             }
         }
@@ -124,7 +143,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
             ended.mend();
             try (Connection connection = ended.dataSource().getConnection();
                     Statement statement = connection.createStatement()) {
-                nextValues.putAll(sequences(statement));
+                sequences(statement).forEach((name, position) -> nextValues.merge(name, position, Position::further));
             } finally {
                 ended.close();
             }
@@ -132,12 +151,14 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
     }
 
     /** Those of identity columns are not listed, and an exhausted one has no next value. */
-    private static Map<SequenceName, Long> sequences(Statement statement) throws SQLException {
-        Map<SequenceName, Long> sequences = new HashMap<>();
+    private static Map<SequenceName, Position> sequences(Statement statement) throws SQLException {
+        Map<SequenceName, Position> sequences = new HashMap<>();
         try (ResultSet rows = statement.executeQuery(
-                "SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, BASE_VALUE FROM INFORMATION_SCHEMA.SEQUENCES WHERE BASE_VALUE IS NOT NULL")) {
+                "SELECT SEQUENCE_SCHEMA, SEQUENCE_NAME, BASE_VALUE, INCREMENT FROM INFORMATION_SCHEMA.SEQUENCES WHERE BASE_VALUE IS NOT NULL")) {
             while (rows.next()) {
-                sequences.put(new SequenceName(rows.getString(1), rows.getString(2)), rows.getLong(3));
+                sequences.put(
+                        new SequenceName(rows.getString(1), rows.getString(2)),
+                        new Position(rows.getLong(3), rows.getLong(4) > 0));
             }
         }
         return sequences;

@@ -32,6 +32,7 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
         FaultAtEachCommit mode = AnnotationSupport.findAnnotation(context.getTestMethod(), FaultAtEachCommit.class)
                 .orElseThrow();
+        FlotillaExtension.annotation(context);
         if (mode.commit() < 0 || mode.faults().length == 0) {
             throw new ExtensionConfigurationException(
                     "@FaultAtEachCommit needs at least one fault, and a commit that is 0 or more.");
@@ -99,10 +100,27 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
                 Invocation<@Nullable Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
                 throws Throwable {
             TestCluster cluster = FlotillaExtension.cluster(context);
-            cluster.failCommit(commit, fault);
+            cluster.failCommitOfRun(commit, fault);
             boolean isUnused;
             try {
-                test.proceed();
+                proceed(test);
+            } finally {
+                isUnused = cluster.commits().clear();
+            }
+            Assumptions.assumeFalse(
+                    isUnused, () -> "This run had fewer than " + commit + " commits, so nothing has failed.");
+        }
+
+        @Override
+        public void interceptAfterEachMethod(
+                Invocation<@Nullable Void> method, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+                throws Throwable {
+            proceed(method);
+        }
+
+        private void proceed(Invocation<@Nullable Void> method) throws Throwable {
+            try {
+                method.proceed();
             } catch (TestAbortedException e) {
                 throw e;
             } catch (Exception | AssertionError e) {
@@ -110,11 +128,7 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
                         "With " + getDisplayName(0) + ": " + e + "\nRepeat it with @FaultAtEachCommit(commit = "
                                 + commit + ", faults = CommitFault." + fault + ")",
                         e);
-            } finally {
-                isUnused = cluster.commits().clear();
             }
-            Assumptions.assumeFalse(
-                    isUnused, () -> "This run had fewer than " + commit + " commits, so nothing has failed.");
         }
     }
 }

@@ -1,6 +1,7 @@
 package org.flotilladb.junit;
 
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.Objects;
 import java.util.Set;
@@ -8,19 +9,25 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.flotilladb.server.node.testing.DisposableDatabase.Template;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /** Gives the parameters of a {@link FlotillaTest} their values. It opens the database of a test when the first one needs it. */
-final class FlotillaExtension implements ParameterResolver {
+final class FlotillaExtension implements ParameterResolver, InvocationInterceptor {
     /** Set during a test of Spring, whose context needs the database before the callbacks of JUnit may run. */
     static final ThreadLocal<TestCluster> OF_SPRING = new ThreadLocal<>();
+
+    /** The name of the {@code @BeforeAll} method that runs. In Spring it can reach the database through the beans. */
+    static final ThreadLocal<String> BEFORE_ALL = new ThreadLocal<>();
 
     private static final Namespace NAMESPACE = Namespace.create(FlotillaExtension.class);
     private static final Set<Class<?>> TYPES = Set.of(DataSource.class, Connection.class, TestCluster.class);
@@ -55,19 +62,36 @@ final class FlotillaExtension implements ParameterResolver {
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         if (context.getTestMethod().isEmpty()) {
             throw new ParameterResolutionException(
-                    "Each test has a database of its own, so "
-                            + parameter.getDeclaringExecutable().getName()
-                            + ", which runs once for the class, cannot have one. Use @BeforeEach, or the setup or the scripts of @FlotillaTest.");
+                    whyNoDatabase(parameter.getDeclaringExecutable().getName()));
         }
         TestCluster cluster = cluster(context);
         Class<?> type = parameter.getParameter().getType();
         if (type == Connection.class) {
-            return own(context, Connection.class, () -> {
+            Connection shared = own(context, Connection.class, () -> {
                 Connection connection = cluster.dataSource().getConnection();
                 return new Closing<>(connection, connection);
             });
+            // An earlier method may have closed it. The new one ends with the database.
+            return unchecked(() -> shared.isClosed() ? cluster.dataSource().getConnection() : shared);
         }
         return type == TestCluster.class ? cluster : type == DataSource.class ? cluster.dataSource() : cluster.url();
+    }
+
+    static String whyNoDatabase(String ofClass) {
+        return "Each test has a database of its own, so " + ofClass
+                + ", which runs once for the class, cannot have one. Use @BeforeEach, or the setup or the scripts of @FlotillaTest.";
+    }
+
+    @Override
+    public void interceptBeforeAllMethod(
+            Invocation<@Nullable Void> method, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        BEFORE_ALL.set(call.getExecutable().getName());
+        try {
+            method.proceed();
+        } finally {
+            BEFORE_ALL.remove();
+        }
     }
 
     static TestCluster cluster(ExtensionContext context) {
@@ -75,15 +99,18 @@ final class FlotillaExtension implements ParameterResolver {
         return ofSpring != null
                 ? ofSpring
                 : own(context, TestCluster.class, () -> {
-                    FlotillaTest test = classes(context)
-                            .flatMap(type -> AnnotationSupport.findAnnotation(type, FlotillaTest.class).stream())
-                            .findFirst()
-                            .orElseThrow(
-                                    () -> new ExtensionConfigurationException(context.getRequiredTestClass()
-                                                    .getName() + " has no database: add @FlotillaTest to the class."));
-                    TestCluster cluster = copies(context, test).take();
+                    TestCluster cluster = copies(context, annotation(context)).take();
                     return new Closing<>(cluster, cluster::close);
                 });
+    }
+
+    /** Throws if the test has none. */
+    static FlotillaTest annotation(ExtensionContext context) {
+        return classes(context)
+                .flatMap(type -> AnnotationSupport.findAnnotation(type, FlotillaTest.class).stream())
+                .findFirst()
+                .orElseThrow(() -> new ExtensionConfigurationException(context.getRequiredTestClass()
+                                .getName() + " has no database: add @FlotillaTest to the class."));
     }
 
     /** A template lasts for all classes. The copy that is made ahead ends with its class, so that few of them exist. */

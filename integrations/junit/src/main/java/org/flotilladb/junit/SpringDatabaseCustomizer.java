@@ -48,7 +48,7 @@ record SpringDatabaseCustomizer(TemplateRecipe recipe, int nodes) implements Con
             // Unlike getProperty(), this accepts placeholders that only production sets.
             String url = environment.resolvePlaceholders("${spring.datasource.url:}");
             try {
-                return new ContextDatabases(test.recipe(), test.nodes(), url);
+                return new ContextDatabases(test.recipe(), test.nodes(), url, PoolSettings.of(environment));
             } catch (SQLException e) {
                 throw new IllegalStateException("The database of the test cannot be opened: " + e.getMessage(), e);
             }

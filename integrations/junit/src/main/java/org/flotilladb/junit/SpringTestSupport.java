@@ -2,15 +2,18 @@ package org.flotilladb.junit;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
+import org.springframework.core.SpringVersion;
 import org.springframework.test.context.ContextConfigurationAttributes;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.TestExecutionListener;
+import org.springframework.test.context.jdbc.Sql;
 
 /** Connects {@link FlotillaTest} to the tests of Spring, which finds this class in spring.factories. Without Spring nothing loads it. */
 final class SpringTestSupport implements ContextCustomizerFactory, TestExecutionListener, Ordered {
@@ -27,8 +30,31 @@ final class SpringTestSupport implements ContextCustomizerFactory, TestExecution
     @Override
     public @Nullable ContextCustomizer createContextCustomizer(
             Class<?> type, List<ContextConfigurationAttributes> attributes) {
-        FlotillaTest test = TestContextAnnotationUtils.findMergedAnnotation(type, FlotillaTest.class);
+        FlotillaTest test = annotation(type);
         return test == null ? null : new SpringDatabaseCustomizer(TemplateRecipe.of(test), test.nodes());
+    }
+
+    @Override
+    public void beforeTestClass(TestContext test) {
+        Class<?> type = test.getTestClass();
+        if (!isOurs(test)) {
+            return;
+        }
+        if (TestContextAnnotationUtils.getMergedRepeatableAnnotations(type, Sql.class).stream()
+                .anyMatch(sql -> sql.executionPhase() == Sql.ExecutionPhase.BEFORE_TEST_CLASS)) {
+            throw new IllegalStateException(FlotillaExtension.whyNoDatabase("@Sql with BEFORE_TEST_CLASS"));
+        }
+        if (String.valueOf(SpringVersion.getVersion()).startsWith("6.")
+                && TestContextAnnotationUtils.searchEnclosingClass(type)
+                && !Objects.equals(annotation(type), annotation(type.getEnclosingClass()))) {
+            throw new IllegalStateException(
+                    "In Spring Boot 3, the beans of the outer class would use another database than " + type.getName()
+                            + ". Give both the same @FlotillaTest, or make it a class of its own.");
+        }
+    }
+
+    private static @Nullable FlotillaTest annotation(Class<?> type) {
+        return TestContextAnnotationUtils.findMergedAnnotation(type, FlotillaTest.class);
     }
 
     @Override
@@ -56,7 +82,7 @@ final class SpringTestSupport implements ContextCustomizerFactory, TestExecution
     }
 
     private static boolean isOurs(TestContext test) {
-        return TestContextAnnotationUtils.hasAnnotation(test.getTestClass(), FlotillaTest.class);
+        return annotation(test.getTestClass()) != null;
     }
 
     /** A library may have wrapped the bean. */

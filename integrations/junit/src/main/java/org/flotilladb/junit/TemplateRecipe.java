@@ -2,6 +2,10 @@ package org.flotilladb.junit;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Modifier;
+import java.net.JarURLConnection;
+import java.net.URI;
+import java.net.URL;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -37,6 +41,9 @@ record TemplateRecipe(List<Class<? extends DatabaseSetup>> setup, List<String> s
             DataSource source = new TestCluster(database).dataSource();
             for (Class<? extends DatabaseSetup> type : setup) {
                 step = "setup " + type.getName();
+                if (type.isMemberClass() && !Modifier.isStatic(type.getModifiers())) {
+                    throw new IllegalArgumentException("a nested class must be static.");
+                }
                 ReflectionSupport.newInstance(type).run(source);
             }
             for (String script : scripts) {
@@ -71,11 +78,18 @@ record TemplateRecipe(List<Class<? extends DatabaseSetup>> setup, List<String> s
             return Files.readAllBytes(file);
         }
         String name = script.replaceFirst("^(classpath:)?/?", "");
-        try (InputStream in = Thread.currentThread().getContextClassLoader().getResourceAsStream(name)) {
-            if (in == null) {
-                throw new IOException(
-                        "it is not on the class path. Put it into src/test/resources, or write file: before its path.");
-            }
+        URL resource = Thread.currentThread().getContextClassLoader().getResource(name);
+        if (resource == null) {
+            throw new IOException(
+                    "it is not on the class path. Put it into src/test/resources, or write file: before its path.");
+        }
+        boolean isDirectory = resource.openConnection() instanceof JarURLConnection jar
+                ? jar.getJarEntry().isDirectory()
+                : resource.getProtocol().equals("file") && Files.isDirectory(Path.of(URI.create(resource.toString())));
+        if (isDirectory) {
+            throw new IOException("it is a directory. Name its files, or run a tool for migrations in a setup.");
+        }
+        try (InputStream in = resource.openStream()) {
             return in.readAllBytes();
         }
     }

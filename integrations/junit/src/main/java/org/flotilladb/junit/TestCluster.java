@@ -5,6 +5,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.server.node.testing.BreakableCluster;
@@ -18,6 +19,7 @@ import org.flotilladb.server.node.testing.DisposableDatabase;
 public final class TestCluster {
     private final DisposableDatabase database;
     private final FlotillaDataSource dataSource;
+    private volatile boolean hasFaultOfRun;
 
     TestCluster(DisposableDatabase database) {
         this.database = database;
@@ -34,11 +36,17 @@ public final class TestCluster {
 
     /** Lets the next commit that changes rows fail, on whichever connection. A further call concerns the commit after it. */
     public void failNextCommit(CommitFault fault) {
-        failCommit(1, fault);
+        failCommit(1, Objects.requireNonNull(fault, "fault"));
+    }
+
+    /** Plans the fault of {@link FaultAtEachCommit}, which {@link #mend} leaves in place. */
+    void failCommitOfRun(int commit, CommitFault fault) {
+        hasFaultOfRun = true;
+        failCommit(commit, fault);
     }
 
     /** @param commit counted from 1, and from now */
-    void failCommit(int commit, CommitFault fault) {
+    private void failCommit(int commit, CommitFault fault) {
         if (fault == CommitFault.CONFLICT) {
             commits().planConflict(commit - 1);
         } else {
@@ -87,12 +95,18 @@ public final class TestCluster {
 
     /** Lets each sync of a node's disk take this time. */
     public void slowDisk(int node, Duration syncTime) {
+        if (syncTime.isNegative()) {
+            throw new IllegalArgumentException("The time of a sync cannot be negative, and is " + syncTime + ".");
+        }
         nodes().setSyncTime(node, syncTime.toNanos());
     }
 
-    /** Ends all faults: starts the stopped nodes, joins the network, makes the disks fast, and lets commits succeed. */
+    /** Ends all faults: starts the stopped nodes, joins the network, makes the disks fast, and lets commits succeed. The fault of {@link FaultAtEachCommit} stays. */
     public void mend() {
-        database.mend();
+        if (!hasFaultOfRun) {
+            commits().clear();
+        }
+        database.cluster().ifPresent(BreakableCluster::mend);
     }
 
     private BreakableCluster nodes() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -93,6 +94,36 @@ class FaultRunsTest {
         assertEquals(
                 Collections.nCopies(7, "ok"),
                 List.copyOf(TestRuns.run(Careful.class).values()));
+    }
+
+    static class MendsAndChecksLater extends Bank {
+        @FaultAtEachCommit(commit = 1, faults = CommitFault.UNKNOWN_APPLIED)
+        void test(TestCluster cluster) throws SQLException {
+            cluster.mend();
+            transfer(cluster.dataSource(), false);
+        }
+
+        @AfterEach
+        void check(DataSource database) throws SQLException {
+            assertEquals("15", value(database, "SELECT balance FROM account WHERE id = 2"));
+        }
+    }
+
+    @Test
+    void faultOutlastsMendAndIsNamedInALaterCheck() {
+        String message = TestRuns.run(MendsAndChecksLater.class).get("UNKNOWN_APPLIED at commit 1");
+        assertTrue(message.contains("but was: <25>\nRepeat it with"), message);
+    }
+
+    static class WithoutDatabase {
+        @FaultAtEachCommit
+        void test(DataSource database) {}
+    }
+
+    @Test
+    void missingAnnotationIsNamed() {
+        String message = TestRuns.run(WithoutDatabase.class).values().toString();
+        assertTrue(message.contains("add @FlotillaTest"), message);
     }
 
     static class Pointless extends Bank {

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,19 @@ class FlotillaExtensionTest {
                 "UPDATE account SET balance = balance + 1; ALTER TABLE account ADD closed BOOLEAN; DROP TABLE transfer");
         assertEquals("102", value(database, "SELECT amount FROM total"));
         assertEquals(1, SETUPS.get());
+    }
+
+    @Nested
+    class AfterAMethodHasClosedTheConnection {
+        @BeforeEach
+        void close(Connection connection) throws SQLException {
+            connection.close();
+        }
+
+        @Test
+        void testGetsANewOne(Connection connection) throws SQLException {
+            assertTrue(connection.isValid(0));
+        }
     }
 
     @Test

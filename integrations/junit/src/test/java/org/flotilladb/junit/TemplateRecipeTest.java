@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TemplateRecipeTest {
     private static final String SCRIPT =
@@ -42,6 +43,25 @@ class TemplateRecipeTest {
         String script = SCRIPT + ";\nSET AUTOCOMMIT OFF;\n" + "UPDATE boat SET name = name || ';';\n".repeat(3000)
                 + "-- the end";
         assertEquals("Möwe" + ";".repeat(3000), nameAfter(script.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SCHEMA=app", "SCHEMA=app;DATABASE_TO_LOWER=TRUE", "SCHEMA=PUBLIC"})
+    void schemaOfTheSettingsExistsForTheScripts(String settings) throws Exception {
+        TemplateRecipe recipe = new TemplateRecipe(List.of(), List.of("bank.sql"), settings);
+        try (DisposableDatabase copy = recipe.finish(recipe.begin("")).copy(1)) {
+            String table = settings.contains("app") ? "app.account" : "public.account";
+            assertEquals("2", TestRuns.value(new TestCluster(copy).dataSource(), "SELECT COUNT(*) FROM " + table));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"org/flotilladb/junit", "org/junit/jupiter/api"})
+    void directoryIsNoScript(String directory) {
+        TemplateRecipe recipe = new TemplateRecipe(List.of(), List.of(directory), "");
+        String message = assertThrows(ExtensionConfigurationException.class, () -> recipe.finish(recipe.begin("")))
+                .getMessage();
+        assertTrue(message.contains("is a directory"), message);
     }
 
     @Test

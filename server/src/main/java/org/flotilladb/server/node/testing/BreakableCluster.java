@@ -85,7 +85,7 @@ public final class BreakableCluster {
     }
 
     /** Ends all faults. */
-    void mend() {
+    public void mend() {
         cutOff();
         for (BreakableNode node : nodes) {
             node.setSyncTime(0);

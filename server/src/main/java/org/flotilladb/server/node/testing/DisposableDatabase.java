@@ -59,7 +59,7 @@ public final class DisposableDatabase implements AutoCloseable {
             if (image != null) {
                 image.writeTo(keySpace, name);
             }
-            first = DatabaseAccess.connect(image != null ? url : DatabaseAccess.inMemory(url, name), null);
+            first = image != null ? DatabaseAccess.connect(url, null) : DatabaseAccess.createInMemory(url, name);
         } catch (SQLException | RuntimeException e) {
             close();
             throw e;
@@ -93,12 +93,6 @@ public final class DisposableDatabase implements AutoCloseable {
         return Optional.ofNullable(cluster);
     }
 
-    /** Ends all faults. */
-    public void mend() {
-        commits.clear();
-        cluster().ifPresent(BreakableCluster::mend);
-    }
-
     /** Closes the database, and returns what was committed. */
     public Template freeze() throws SQLException {
         try (keySpace) {
@@ -117,7 +111,8 @@ public final class DisposableDatabase implements AutoCloseable {
     private void endSessions() throws SQLException {
         try (provided) {
             // Closing writes to the database, and would wait for a majority.
-            mend();
+            commits.clear();
+            cluster().ifPresent(BreakableCluster::mend);
         }
     }
 }
