@@ -17,6 +17,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -153,6 +154,22 @@ class ConsolePageTest {
         browser.click("Jobs");
         browser.await("//td[contains(., ' ago')]");
         browser.picture("jobs");
+    }
+
+    @Test
+    void buttonCancelsAJob() throws Exception {
+        String url = "jdbc:flotilla:mem:jobs";
+        Connection owner = keep(DriverManager.getConnection(url));
+        openConsole(url);
+        Future<Boolean> endless = threads.submit(() -> owner.createStatement()
+                .execute("CREATE TABLE copied AS SELECT X FROM SYSTEM_RANGE(1, 1e12) WHERE X < 20000 OR RAND() > 2"));
+        browser.click("Jobs");
+        browser.await("//tr[contains(., 'COPIED') or contains(., 'copied')]//button[. = 'Cancel']")
+                .click();
+        browser.click("Cancel job");
+        Throwable failure = assertThrows(ExecutionException.class, endless::get).getCause();
+        assertEquals("57014", ((SQLException) failure).getSQLState());
+        browser.awaitText("cancelled");
     }
 
     @Test
