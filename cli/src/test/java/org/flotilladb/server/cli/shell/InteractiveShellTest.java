@@ -121,6 +121,19 @@ class InteractiveShellTest {
     }
 
     @Test
+    void furtherTabChoosesFromTheList() throws Exception {
+        try (TerminalUser user = user(NO_PAGER)) {
+            user.type("create u\t");
+            user.awaitText("user");
+            user.type("\t");
+            user.awaitText("create unique");
+            user.type("\r");
+            user.type(CTRL_C);
+            user.awaitPrompt();
+        }
+    }
+
+    @Test
     void tabCompletesFiles() throws Exception {
         Path script = Files.writeString(folder.resolve("script.sql"), "\\echo included");
         try (TerminalUser user = user(NO_PAGER)) {

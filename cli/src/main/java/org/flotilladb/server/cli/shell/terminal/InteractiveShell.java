@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
+import java.util.Objects;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.ShellDialog;
@@ -17,7 +18,6 @@ import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.UserInterruptException;
-import org.jline.reader.Widget;
 import org.jline.terminal.Terminal;
 
 /** The prompt: it reads statements over several lines, and hands them to the session. Used by one thread. */
@@ -48,7 +48,7 @@ public final class InteractiveShell implements ShellDialog {
                 // JLine would also change the blanks within literals.
                 .option(LineReader.Option.HISTORY_REDUCE_BLANKS, false)
                 .build();
-        reader.getKeyMaps().get(LineReader.MAIN).bind((Widget) this::tab, "\t");
+        reader.getWidgets().put(LineReader.EXPAND_OR_COMPLETE, this::tab);
         if (ShellHistory.prepare(historyFile)) {
             reader.setVariable(LineReader.HISTORY_FILE, historyFile);
         }
@@ -98,7 +98,8 @@ public final class InteractiveShell implements ShellDialog {
             reader.getBuffer().write('\t');
             return true;
         }
-        return reader.getBuiltinWidgets().get(LineReader.EXPAND_OR_COMPLETE).apply();
+        return Objects.requireNonNull(reader.getBuiltinWidgets().get(LineReader.EXPAND_OR_COMPLETE))
+                .apply();
     }
 
     /** Runs on the thread that has opened the database, while the user may be typing. */
