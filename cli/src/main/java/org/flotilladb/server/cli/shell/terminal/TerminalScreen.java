@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.flotilladb.server.cli.shell.output.ShellScreen;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.terminal.Terminal;
@@ -15,8 +17,19 @@ import org.jline.terminal.impl.LineDisciplineTerminal;
 /** A terminal of JLine, with the environment variables that choose its colors, its pager and its editor. */
 public record TerminalScreen(Terminal terminal, Map<String, String> environment) implements ShellScreen, AutoCloseable {
 
+    /** For a terminal that the system does not know, JLine logs stack traces, and then uses the codes of ANSI. */
+    private static final class SilentLog {
+        /** Without a reference the logger would lose its level. */
+        private static final Logger JLINE = Logger.getLogger("org.jline");
+
+        static TerminalBuilder builder() {
+            JLINE.setLevel(Level.SEVERE);
+            return TerminalBuilder.builder();
+        }
+    }
+
     public static TerminalScreen ofSystem() throws IOException {
-        Terminal terminal = TerminalBuilder.builder()
+        Terminal terminal = SilentLog.builder()
                 .system(true)
                 // The test for this mode waits for an answer of the terminal, which delays the prompt.
                 .graphemeCluster(false)
@@ -36,7 +49,7 @@ public record TerminalScreen(Terminal terminal, Map<String, String> environment)
     }
 
     private static void loadLineEditor() {
-        TerminalBuilder builder = TerminalBuilder.builder();
+        TerminalBuilder builder = SilentLog.builder();
         builder.getProviders(null, new IllegalStateException());
         try (Terminal unused = new LineDisciplineTerminal(
                 "preload", builder.computeType(), OutputStream.nullOutputStream(), StandardCharsets.UTF_8)) {
