@@ -544,6 +544,21 @@ public class SchemaSafetyTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            CREATE INDEX I ON T(V)                    | DROP INDEX I
+            ALTER TABLE T ADD CONSTRAINT C UNIQUE (V) | ALTER TABLE T DROP CONSTRAINT C
+            """)
+    void viewKeepsItsRowsAfterItsIndexIsDropped(String create, String drop) throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession definer = fixture.session(process);
+        SqlSession reader = fixture.session(process);
+        run(definer, create, "CREATE VIEW W AS SELECT ID FROM T WHERE V = 2");
+        check(reader, "SELECT ID FROM W", "2");
+        run(definer, drop, "INSERT INTO T VALUES (3, 2)");
+        check(reader, "SELECT ID FROM W ORDER BY ID", "2;3");
+    }
+
     /** Flyway holds its history in one transaction while another connection migrates. */
     @ParameterizedTest
     @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})

@@ -102,8 +102,12 @@ public final class GeneratedStatements {
         return Stream.of("CREATE", "ALTER", "DROP", "TRUNCATE").anyMatch(sql::startsWith);
     }
 
-    /** Returns the statement that removes what a failed one has left in H2, or null. Flotilla must leave nothing. */
+    /** Returns the statement that removes what another one has left in H2, or null. Flotilla must leave nothing. */
     static String repairOfH2(String sql, String outcome) {
+        if (defines(sql) && sql.contains("DROP ") && !outcome.startsWith("error")) {
+            // The plans of views still read a dropped index. H2 forgets them when any view is dropped.
+            return "CREATE VIEW unused AS SELECT 1; DROP VIEW unused";
+        }
         int at = sql.indexOf(" ADD COLUMN ");
         return at > 0 && outcome.equals("error 23505") ? sql.substring(0, at) + " DROP COLUMN IF EXISTS extra" : null;
     }

@@ -40,6 +40,7 @@ import org.h2.table.IndexColumn;
 import org.h2.table.Table;
 import org.h2.table.TableBase;
 import org.h2.table.TableType;
+import org.h2.table.TableView;
 import org.h2.value.TypeInfo;
 
 /**
@@ -476,6 +477,13 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     public IndexFactory indexFactory() {
         return indexFactory;
+    }
+
+    @Override
+    public void removeIndex(Index index) {
+        super.removeIndex(index);
+        // Each session keeps the plans of views for some seconds, and would find no rows in this index.
+        TableView.clearIndexCaches(database);
     }
 
     @Override
