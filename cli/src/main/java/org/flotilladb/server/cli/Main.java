@@ -2,21 +2,21 @@ package org.flotilladb.server.cli;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Properties;
 import org.flotilladb.server.cli.backup.BackupCommand;
 import org.flotilladb.server.cli.backup.RestoreCommand;
 import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.recover.RecoverCommand;
-import org.flotilladb.server.cli.shell.terminal.TerminalScreen;
 import org.flotilladb.server.cli.transfer.ExportCommand;
 import org.flotilladb.server.cli.transfer.ImportCommand;
 import picocli.CommandLine;
@@ -82,9 +82,6 @@ public final class Main implements Runnable {
 
     /** Sets up the log and the standard streams of this process, and returns the exit code. */
     static int runWithLog(String... args) {
-        if (args.length == 2 && args[0].equals("shell") && TerminalDetection.isInteractive()) {
-            TerminalScreen.preload();
-        }
         shortenNameCache();
         configureLog(args.length > 0 && args[0].equals("server"));
         System.setOut(utf8(FileDescriptor.out));
@@ -121,6 +118,14 @@ public final class Main implements Runnable {
 
     /** Runs a command line and returns its exit code. Prints only to these streams. */
     static int run(PrintStream out, PrintStream err, String... args) {
+        if (args.length == 2 && args[0].equals("shell") && args[1].startsWith("jdbc:")) {
+            // There is no option to parse, and the parser would take a third of the time until the prompt appears.
+            try {
+                return ShellCommand.of(args[1]).call();
+            } catch (IOException | SQLException | RuntimeException e) {
+                return failed(e, err, false);
+            }
+        }
         CommandLine line = commandLine(args.length == 0 ? "" : args[0]);
         giveVersion(line);
         line.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
@@ -128,14 +133,16 @@ public final class Main implements Runnable {
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpWidth(100);
         line.setParameterExceptionHandler(Main::wrongCommandLine);
-        line.setExecutionExceptionHandler((e, command, parsed) -> {
-            err.println("flotilla: " + ErrorFormatter.of(e));
-            if (line.<Main>getCommand().verbose) {
-                e.printStackTrace(err);
-            }
-            return e instanceof UsageException ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
-        });
+        line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, err, line.<Main>getCommand().verbose));
         return line.execute(withHelp(args));
+    }
+
+    private static int failed(Exception e, PrintStream err, boolean isVerbose) {
+        err.println("flotilla: " + ErrorFormatter.of(e));
+        if (isVerbose) {
+            e.printStackTrace(err);
+        }
+        return e instanceof UsageException ? CommandLine.ExitCode.USAGE : CommandLine.ExitCode.SOFTWARE;
     }
 
     /**
@@ -233,7 +240,7 @@ public final class Main implements Runnable {
             if (in != null) {
                 properties.load(in);
             }
-        } catch (java.io.IOException e) {
+        } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
         return properties.getProperty("version", "unknown");

@@ -76,6 +76,8 @@ final class ShellCommand implements Callable<Integer> {
     @Mixin
     private ConnectionOptions connections = new ConnectionOptions();
 
+    private final CompletableFuture<Void> promptIsReady = new CompletableFuture<>();
+
     /** The source of the SQL, if it is not standard input. */
     private static final class Source {
         @Option(
@@ -113,6 +115,13 @@ final class ShellCommand implements Callable<Integer> {
         }
     }
 
+    /** The command without options. */
+    static ShellCommand of(String url) {
+        ShellCommand command = new ShellCommand();
+        command.url = url;
+        return command;
+    }
+
     @Override
     public Integer call() throws IOException, SQLException {
         boolean hasPrompt = source == null && TerminalDetection.isInteractive();
@@ -124,7 +133,12 @@ final class ShellCommand implements Callable<Integer> {
         try (InputStream script = source == null ? null : source.open();
                 ShellConnection database =
                         database(hasPrompt ? connectInBackground() : CompletableFuture.completedFuture(connect()))) {
-            return run(database, script);
+            try {
+                return run(database, script);
+            } finally {
+                // Without a prompt, the closing of the database would wait for it.
+                promptIsReady.cancel(false);
+            }
         }
     }
 
@@ -153,11 +167,11 @@ final class ShellCommand implements Callable<Integer> {
         return NodeAddresses.areNodes(url) ? connections.openExisting("shell", url) : connections.open(url);
     }
 
-    /** To open a database takes longer than all else before the prompt, and the user can type in the meantime. */
+    /** To open a database takes longer than all else before the prompt, and would take its processors. So it happens while the user types. */
     private CompletableFuture<Connection> connectInBackground() {
         connections.omitWarnings();
-        return CompletableFuture.supplyAsync(
-                () -> {
+        return promptIsReady.thenApplyAsync(
+                ready -> {
                     try {
                         return connect();
                     } catch (SQLException e) {
@@ -180,8 +194,7 @@ final class ShellCommand implements Callable<Integer> {
      * input.
      */
     static int runStandardInput(Connection connection, String url) throws IOException, SQLException {
-        ShellCommand command = new ShellCommand();
-        command.url = url;
+        ShellCommand command = of(url);
         // The caller has printed them.
         connection.clearWarnings();
         try (ShellConnection database = command.database(CompletableFuture.completedFuture(connection))) {
@@ -214,7 +227,9 @@ final class ShellCommand implements Callable<Integer> {
                     + "\n\\? lists the commands, \\q leaves.");
             Path history =
                     Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")), ".flotilla_history");
-            new InteractiveShell(screen, session, history).run(progress::restart);
+            InteractiveShell prompt = new InteractiveShell(screen, session, history);
+            promptIsReady.complete(null);
+            prompt.run(progress::restart);
             return 0;
         }
     }

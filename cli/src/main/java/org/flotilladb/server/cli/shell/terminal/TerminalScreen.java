@@ -9,54 +9,25 @@ import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.flotilladb.server.cli.shell.output.ShellScreen;
-import org.jline.reader.LineReaderBuilder;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
-import org.jline.terminal.impl.LineDisciplineTerminal;
 
 /** A terminal of JLine, with the environment variables that choose its colors, its pager and its editor. */
 public record TerminalScreen(Terminal terminal, Map<String, String> environment) implements ShellScreen, AutoCloseable {
 
-    /** For a terminal that the system does not know, JLine logs stack traces, and then uses the codes of ANSI. */
-    private static final class SilentLog {
-        /** Without a reference the logger would lose its level. */
-        private static final Logger JLINE = Logger.getLogger("org.jline");
-
-        static TerminalBuilder builder() {
-            JLINE.setLevel(Level.SEVERE);
-            return TerminalBuilder.builder();
-        }
-    }
+    /** Without a reference the logger would lose its level. */
+    private static final Logger JLINE_LOG = Logger.getLogger("org.jline");
 
     public static TerminalScreen ofSystem() throws IOException {
-        Terminal terminal = SilentLog.builder()
+        // For a terminal that the system does not know, JLine logs stack traces, and then uses the codes of ANSI.
+        JLINE_LOG.setLevel(Level.SEVERE);
+        Terminal terminal = TerminalBuilder.builder()
                 .system(true)
                 // The test for this mode waits for an answer of the terminal, which delays the prompt.
                 .graphemeCluster(false)
                 .encoding(StandardCharsets.UTF_8)
                 .build();
         return new TerminalScreen(terminal, System.getenv());
-    }
-
-    /**
-     * Lets another thread do what JLine does only once in a process: it loads its native library and its classes, and asks the system
-     * about the terminal. That takes a third of the time until the prompt appears.
-     */
-    public static void preload() {
-        Thread thread = new Thread(TerminalScreen::loadLineEditor, "flotilla-shell-preload");
-        thread.setDaemon(true);
-        thread.start();
-    }
-
-    private static void loadLineEditor() {
-        TerminalBuilder builder = SilentLog.builder();
-        builder.getProviders(null, new IllegalStateException());
-        try (Terminal unused = new LineDisciplineTerminal(
-                "preload", builder.computeType(), OutputStream.nullOutputStream(), StandardCharsets.UTF_8)) {
-            LineReaderBuilder.builder().terminal(unused).build();
-        } catch (IOException e) {
-            // The real terminal reports what is wrong.
-        }
     }
 
     /** A terminal that does not know its size reports 0. */
