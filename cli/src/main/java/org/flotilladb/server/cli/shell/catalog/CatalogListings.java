@@ -26,8 +26,11 @@ public final class CatalogListings {
         if (patternText.isEmpty()) {
             return List.of(list(object -> true));
         }
-        if (matching(object -> true).isEmpty() && !indexes().rows().isEmpty()) {
-            return List.of(indexes());
+        if (matching(object -> true).isEmpty()) {
+            TextListing indexes = indexes();
+            if (!indexes.rows().isEmpty()) {
+                return List.of(indexes);
+            }
         }
         List<TextListing> descriptions = new ArrayList<>();
         for (CatalogObject object : existing()) {
