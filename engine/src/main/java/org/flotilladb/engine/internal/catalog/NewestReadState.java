@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
@@ -92,11 +93,12 @@ public final class NewestReadState {
         awaitsTable = false;
         boolean steady = readMode == ReadMode.SNAPSHOT;
         if (table != 0 && transaction.readNewestRemotely(catalogVersion.key())) {
+            Shortcut.REMOTE_NEWEST_READ.count();
             remoteReader = transaction;
             hasRead = true;
             return;
         }
-        hasRead = table != 0 && transaction.readNewest(prefix, steady);
+        hasRead = Shortcut.NEWEST_READ.countIf(table != 0 && transaction.readNewest(prefix, steady));
         if (!hasRead) {
             throw new KeySpaceException(table == 0 ? RemoteReadReason.CATALOG_CHANGED : transaction.whyNotNewest());
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
@@ -90,6 +91,7 @@ public final class CommandListener implements DatabaseEventListener {
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
         if (running.statement() instanceof Insert insert) {
             if (!session.isLazyQueryExecution() && QueryStreams.prepareInsert(insert)) {
+                Shortcut.STREAMED_INSERT.count();
                 session.setLazyQueryExecution(true);
                 running.streams = true;
                 running.alsoOnEnd(() -> session.setLazyQueryExecution(false));

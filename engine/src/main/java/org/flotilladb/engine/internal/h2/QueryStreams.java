@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -60,6 +61,7 @@ public final class QueryStreams {
         } else if (query instanceof Select select
                 && select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex source
                 && source.getQuery() != null) {
+            Shortcut.STREAMED_VIEW.count();
             addReadOnce(source.getQuery(), readOnce);
         }
     }

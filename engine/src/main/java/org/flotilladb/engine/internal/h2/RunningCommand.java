@@ -323,7 +323,8 @@ public final class RunningCommand {
         return exceedsRows;
     }
 
-    void produced(long rows) {
+    /** Reports how many rows a query of this statement has produced. */
+    public void produced(long rows) {
         if (watcher != null) {
             watcher.accept(rows);
         }

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.List;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.codec.KeyCodec;
@@ -62,10 +64,11 @@ final class FirstRows {
         QueryLimits limits = running != null && running.hasStableRows() ? QueryLimits.of(select, session) : null;
         boolean isSorted = (isAscending || isDescending) && hasExactBounds(start);
         if (limits == null
-                || limits.end() > MAX_ROWS
+                || limits.end() > ShortcutProbe.rows(MAX_ROWS)
                 || (!isSorted && (Integer) H2Fields.SORTED_BY_INDEX.get(select) > 0)) {
             return null;
         }
+        Shortcut.FIRST_ROWS.count();
         int count = (int) limits.end();
         Search search = isSorted
                 ? new Search(null, !isAscending, whole.rowUse(), whole.keyCount(), count, 0, 0)

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -107,7 +109,7 @@ final class JoinLookups {
         long fitting = Math.min(
                 MAX_BATCH_BYTES * keyCount / (sizeBytes(batch) + 1),
                 PushdownIndex.MAX_BATCH_ROWS * keyCount / rowCount);
-        return (int) Math.max(1, Math.min(Math.min(MAX_BATCH, batchSize * 4L), fitting));
+        return (int) Math.max(1, Math.min(Math.min(ShortcutProbe.rows(MAX_BATCH), batchSize * 4L), fitting));
     }
 
     private static long sizeBytes(List<Matches> batch) {
@@ -142,7 +144,7 @@ final class JoinLookups {
         statement = running;
         known = new HashMap<>();
         sizeBytes = 0;
-        batchSize = FIRST_BATCH;
+        batchSize = ShortcutProbe.rows(FIRST_BATCH);
         running.alsoOnEnd(() -> {
             statement = null;
             known = null;
@@ -199,6 +201,7 @@ final class JoinLookups {
             batchSize = 0;
             return null;
         }
+        Shortcut.JOIN_LOOKUPS.count();
         for (int i = 0; i < batch.size(); i++) {
             known.put(identity(keys.get(i)), batch.get(i));
         }

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -45,7 +47,7 @@ final class ListCursor implements Cursor, RowsAhead {
                 && JoinLookups.readsAhead(session, this.index)
                 && JoinLookups.isKeyType(column.getType().getValueType());
         int wanted = search.rowCount() == 0 ? FIRST_BATCH : Math.min(search.rowCount(), FIRST_BATCH);
-        this.batchSize = batches ? wanted : 0;
+        this.batchSize = batches ? ShortcutProbe.rows(wanted) : 0;
     }
 
     @Override
@@ -73,6 +75,7 @@ final class ListCursor implements Cursor, RowsAhead {
         }
         List<Matches> batch = keys.size() > 1 ? index.findAll(session, List.copyOf(keys), search) : List.of();
         if (batch != null) {
+            Shortcut.LIST_LOOKUPS.countIf(!batch.isEmpty());
             found.addAll(batch);
         }
         batchSize = batch == null ? 0 : JoinLookups.nextBatchSize(batchSize, batch);

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.ResultCursor;
 
@@ -29,7 +30,7 @@ final class LocalEvaluation implements ResultCursor {
         ProgramRun run = new ProgramRun(program);
         int rowCount = 0;
         boolean hasRoom = true;
-        while (hasRoom && rowCount < ROWS_PER_RESULT) {
+        while (hasRoom && rowCount < ShortcutProbe.rows(ROWS_PER_RESULT)) {
             boolean counts = run.needsOnlyCount();
             int passed = counts ? rows.skip() : rows.next() ? 1 : 0;
             if (passed == 0) {

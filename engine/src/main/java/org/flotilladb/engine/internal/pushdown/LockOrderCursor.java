@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -79,6 +80,7 @@ final class LockOrderCursor extends PushdownCursor {
         group = Collections.emptyIterator();
         firstOfNextGroup = null;
         hasEnded = false;
+        Shortcut.LOCK_ORDER.count();
         super.find(session, conditions);
     }
 

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -85,11 +87,12 @@ public final class ScanPushdown {
             for (ProgramResult.Partial partial : row.others()) {
                 sizeBytes += Long.BYTES + partial.value().getMemory();
             }
-            if (all.size() == MAX_SORTED_ROWS || sizeBytes > MAX_SORTED_BYTES || !rows.isExact()) {
+            if (all.size() >= ShortcutProbe.rows(MAX_SORTED_ROWS) || sizeBytes > MAX_SORTED_BYTES || !rows.isExact()) {
                 return null;
             }
             all.add(new Decoded(row, decode.apply(row.value())));
         }
+        Shortcut.SORTED_GROUPS.count();
         all.sort(Comparator.comparing(Decoded::columns, index::compareRows));
         Iterator<Decoded> sorted = all.iterator();
         return new QueryFeed(session, () -> sorted.hasNext() ? sorted.next().row() : null, query);
@@ -118,6 +121,7 @@ public final class ScanPushdown {
                 || !transaction.canEvaluate(start, end)) {
             return false;
         }
+        Shortcut.PREFIX_LOOKUPS.count();
         ResultRows rows = rowsOf(transaction.evaluate(start, end, program, ALL_ROWS));
         for (ResultRow row = rows.next(); row != null; row = rows.next()) {
             // Each request counts anew, and a Store may also answer with all keys.
@@ -145,6 +149,7 @@ public final class ScanPushdown {
         ResultCursor results = transaction.canEvaluate(start, end) ? atStores(program, ALL_ROWS) : null;
         if (results == null) {
             ReadExplanations.notePushdown(table, "aggregated during the scan");
+            Shortcut.GROUPS_IN_SCAN.count();
             results = new LocalEvaluation(program, scanFrom(start));
         }
         return rowsOf(results);
@@ -161,11 +166,19 @@ public final class ScanPushdown {
         } catch (UnsupportedProgramException e) {
             return null;
         }
-        ReadExplanations.notePushdown(
-                table,
-                (program.isGrouped() ? "aggregated" : program.order() != null ? "sorted" : "filtered")
-                        + " at the Stores");
+        if (program.isGrouped()) {
+            noteAtStores(Shortcut.GROUPS_AT_STORES, "aggregated");
+        } else if (program.order() != null) {
+            noteAtStores(Shortcut.ORDER_AT_STORES, "sorted");
+        } else {
+            noteAtStores(Shortcut.FILTER_AT_STORES, "filtered");
+        }
         return transaction.evaluate(start, end, encoded, limitHint);
+    }
+
+    private void noteAtStores(Shortcut shortcut, String step) {
+        shortcut.count();
+        ReadExplanations.notePushdown(table, step + " at the Stores");
     }
 
     private ResultRows rowsOf(ResultCursor results) {

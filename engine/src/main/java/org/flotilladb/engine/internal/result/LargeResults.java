@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.result;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Fields;
@@ -62,7 +64,7 @@ public final class LargeResults implements QueryRunner {
         QueryLimits limits =
                 select.getFetch() == null || select.isGroupQuery() ? null : QueryLimits.of(select, session);
         return limits != null
-                && limits.fetch() <= STEP_ROWS
+                && limits.fetch() <= ShortcutProbe.rows(STEP_ROWS)
                 && (select.getSortOrder() == null || (Integer) H2Fields.SORTED_BY_INDEX.get(select) > 0);
     }
 
@@ -89,6 +91,7 @@ public final class LargeResults implements QueryRunner {
                     CommandTree.forgetRecursions(query);
                 }
             }
+            Shortcut.LARGE_RESULT.count();
             wasLarge = false;
             running.watchRows(rows -> wasLarge = wasLarge || areMany(session, query, rows));
             running.setStreams(true);

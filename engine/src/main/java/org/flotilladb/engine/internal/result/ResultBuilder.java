@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.result;
 
+import org.flotilladb.engine.Shortcut;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -81,6 +82,7 @@ final class ResultBuilder implements AutoCloseable {
         if (!share.isExceeded(result.getRowCount(), heapBytes)) {
             return clauses.sorts || clauses.withTies || result.getRowCount() < clauses.limits.end();
         }
+        Shortcut.RESULT_FILE.count();
         onHeap = null;
         overflow = new Overflow();
         result.done();

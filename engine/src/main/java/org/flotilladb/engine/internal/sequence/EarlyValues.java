@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.engine.Shortcut;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -26,6 +27,7 @@ public final class EarlyValues {
         expected.forEach((sequence, count) -> {
             long wanted = (long) count * batchItems;
             if (wanted <= SequenceDemand.MAX_VALUES && sequences.sizes().isOrdered(sequence)) {
+                Shortcut.EARLY_VALUES.count();
                 requested.put(sequence, sequences.statementValues().requestEarly(sequence, (int) wanted));
             }
         });

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Optional;
@@ -29,6 +30,7 @@ final class BatchExecutor {
 
     <T> Optional<T> run(String sql, int count, SqlWork<T> items) throws SQLException {
         SqlWork<T> checked = h2 -> {
+            Shortcut.BATCH_AS_ONE.count();
             begun = true;
             commits = session.state().commits();
             T result = items.run(h2);

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,7 @@ public final class BatchReads {
             items.run();
             collects = false;
             if (transaction != null) {
+                Shortcut.BATCH_READS.count();
                 prefetch();
             }
             return items.run();
@@ -74,7 +77,7 @@ public final class BatchReads {
 
     private void add(KeyTransaction reader, List<byte[]> keys, byte[] key) {
         transaction = reader;
-        if (keys.size() < MAX_KEYS) {
+        if (keys.size() < ShortcutProbe.rows(MAX_KEYS)) {
             keys.add(key);
         }
     }

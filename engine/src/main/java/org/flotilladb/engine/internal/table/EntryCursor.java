@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -58,7 +60,10 @@ final class EntryCursor implements Cursor, RowsAhead {
         this.mark = mark;
         this.distinctColumns = search.distinctColumns();
         this.isLocal = index.isLocal();
-        this.batchSize = search.rowCount() > 0 ? Math.min(search.rowCount(), MAX_BATCH) : FIRST_BATCH;
+        this.batchSize = ShortcutProbe.rows(search.rowCount() > 0 ? Math.min(search.rowCount(), MAX_BATCH) : FIRST_BATCH);
+        Shortcut.COVERING_INDEX.countIf(use == RowUse.HARDLY);
+        Shortcut.EXISTS_FROM_INDEX.countIf(use == RowUse.NEVER);
+        Shortcut.DISTINCT_ENTRIES.countIf(distinctColumns > 0);
     }
 
     @Override
@@ -93,6 +98,7 @@ final class EntryCursor implements Cursor, RowsAhead {
         EntryRow row = rowOf(lastKey, entries.value());
         byte[] received = entries instanceof ReferenceCursor withRows ? withRows.referenced() : null;
         if (received != null) {
+            Shortcut.ROWS_WITH_ENTRIES.count();
             setStored(row, received);
         }
         return row;
@@ -112,7 +118,7 @@ final class EntryCursor implements Cursor, RowsAhead {
         if (current != null) {
             batch.add(0, current);
         }
-        batchSize = Math.min(MAX_BATCH, batchSize * 4);
+        batchSize = Math.min(ShortcutProbe.rows(MAX_BATCH), batchSize * 4);
         readRows(batch);
     }
 

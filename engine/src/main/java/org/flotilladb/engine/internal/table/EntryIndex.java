@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -422,7 +423,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         }
         List<byte[]> prefixes = new ArrayList<>(keys.size());
         keys.forEach(key -> prefixes.add(splitKey(session, key)));
-        int maxRows = search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES;
+        int maxRows = ShortcutProbe.rows(search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES);
         boolean isUnique = columnCount == uniqueColumnColumn;
         try {
             KeyTransaction transaction = regionTable.transaction(session);

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -211,6 +213,7 @@ public final class InsertChecks {
         if (!postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
             return false;
         }
+        Shortcut.POSTPONED_CHECKS.count();
         pending.add(new Check(target, index, row, key));
         return true;
     }
@@ -223,7 +226,7 @@ public final class InsertChecks {
         if (postponesReferences) {
             pending.add(new Check(target, null, row, null));
         }
-        if (pending.size() >= MAX_PENDING) {
+        if (pending.size() >= ShortcutProbe.rows(MAX_PENDING)) {
             runPostponed(session);
         }
         return postponesReferences;

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -110,7 +112,7 @@ public final class KeyLocks {
     }
 
     private boolean locksNextRow(SessionLocal session) {
-        return locksRows(session) || (queues && writtenRows == 0 && TransactionModes.readsCommitted(session));
+        return locksRows(session) || Shortcut.HOT_ROW.countIf(queues && writtenRows == 0 && TransactionModes.readsCommitted(session));
     }
 
     /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */
@@ -121,6 +123,7 @@ public final class KeyLocks {
         if (!locks) {
             return null;
         }
+        Shortcut.LOCK_WITH_READ.count();
         state.reliesOnRows(session, table);
         KeyTransaction.LockedValue found = table.transaction(session).lockIfPresent(table.rowKey(number), rowWaitMs);
         if (found == null) {
@@ -163,7 +166,7 @@ public final class KeyLocks {
         }
         groupTransaction = tx;
         group.add(key);
-        if (group.size() == GROUP_KEYS) {
+        if (group.size() >= ShortcutProbe.rows(GROUP_KEYS)) {
             lockGroup();
         }
         return true;
@@ -177,6 +180,7 @@ public final class KeyLocks {
     /** Throws UNCONFIRMED if another transaction has locked or changed one of these rows. */
     public void lockGroup() {
         if (hasUnlockedRows()) {
+            Shortcut.GROUPED_LOCKS.count();
             groupTransaction.lockUnchanged(List.copyOf(group));
             group.clear();
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -162,6 +163,9 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public Row decode(SessionLocal session, long number, byte[] value) {
+        if (ShortcutProbe.isInstalled() && physicalId != 0) {
+            state(session).probeRead(session);
+        }
         return new StoredRow(number, value, types(), session, mirror.lobs());
     }
 

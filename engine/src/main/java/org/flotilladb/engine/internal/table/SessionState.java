@@ -1,5 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
 import org.flotilladb.engine.internal.h2.RunningCommand;
@@ -68,6 +71,22 @@ public final class SessionState extends SessionTransaction {
     public void statementBegins() {
         given.clear();
         renewTimestamp();
+    }
+
+    /** Lets the {@link ShortcutProbe} of a test end this attempt as a large result or a conflict would. */
+    void probeRead(SessionLocal session) {
+        RunningCommand running = RunningCommand.of(session);
+        if (running == null || sessionId() == 0 || definition() != null) {
+            return;
+        }
+        Restart restart = ShortcutProbe.atRow(session.getUser().getName());
+        if (restart == Restart.LARGE_RESULT) {
+            running.produced(Integer.MAX_VALUE);
+        } else if (restart == Restart.CONFLICT && newest().isAllowed()) {
+            throw SqlErrorConverter.convert(new KeySpaceException(RemoteReadReason.ROW_CHANGED));
+        } else if (restart == Restart.CONFLICT && isSingle() && !running.statement().isQuery()) {
+            throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.CONFLICT, "a probe"));
+        }
     }
 
     /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.txn;
 
+import org.flotilladb.engine.Shortcut;
 import java.util.Objects;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -288,7 +289,7 @@ public abstract class SessionTransaction {
         if (when != Timestamp.AT_BEGIN) {
             // Also if the call is cancelled.
             deferred = tx;
-            tx.deferTimestamp(when == Timestamp.LATE);
+            tx.deferTimestamp(Shortcut.LATE_TIMESTAMP.countIf(when == Timestamp.LATE));
         }
         tx.start();
     }

@@ -1,0 +1,87 @@
+package org.flotilladb.engine;
+
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The ways in which the engine runs a statement otherwise than H2 would. None may change a result, so each counts its uses, and the
+ * comparison with H2 fails unless it reaches all of them. Only processes with a {@link ShortcutProbe} count. Thread-safe.
+ */
+public enum Shortcut {
+    /** A query reads the newest versions of the replicas in its process. */
+    NEWEST_READ,
+    /** A query reads the newest versions with one request to another process. */
+    REMOTE_NEWEST_READ,
+    /** An INSERT writes the rows of its query while it reads them. */
+    STREAMED_INSERT,
+    /** A view or derived table passes its rows one by one. */
+    STREAMED_VIEW,
+    /** A query runs without its clauses, because its result is large. */
+    LARGE_RESULT,
+    /** The rows of a result move to temporary files. */
+    RESULT_FILE,
+    /** A write begins without its timestamp. */
+    LATE_TIMESTAMP,
+    /** One request locks several rows that a statement has read. */
+    GROUPED_LOCKS,
+    /** One request reads and locks a row. */
+    LOCK_WITH_READ,
+    /** A statement in autocommit mode locks its row, because an earlier one had a conflict. */
+    HOT_ROW,
+    /** A locking query with a limit gets its rows in the order of its result. */
+    LOCK_ORDER,
+    /** The items of a batch run as one statement. */
+    BATCH_AS_ONE,
+    /** The rows of a batch are read before its items run. */
+    BATCH_READS,
+    /** The keys of inserted rows are checked together. */
+    POSTPONED_CHECKS,
+    /** A statement requests its values of sequences together with its timestamp. */
+    EARLY_VALUES,
+    /** The Stores omit rows or columns. */
+    FILTER_AT_STORES,
+    /** The Stores aggregate rows. */
+    GROUPS_AT_STORES,
+    /** The Stores return only the first rows in the order of a query. */
+    ORDER_AT_STORES,
+    /** The session aggregates rows before H2 sees them. */
+    GROUPS_IN_SCAN,
+    /** Groups are computed from the rows and then sorted, in place of a scan of an index. */
+    SORTED_GROUPS,
+    /** H2 sees only the rows within the limit of a sorted query. */
+    FIRST_ROWS,
+    /** The inner rows of a join or subquery are read together, or kept for the next outer rows. */
+    JOIN_LOOKUPS,
+    /** The rows for the values of an IN are read together. */
+    LIST_LOOKUPS,
+    /** The Stores search for the entries with several prefixes. */
+    PREFIX_LOOKUPS,
+    /** The entries of an index stand for their rows. */
+    COVERING_INDEX,
+    /** The same for EXISTS, although its query names other columns. */
+    EXISTS_FROM_INDEX,
+    /** A scan passes the entries that equal the last one. */
+    DISTINCT_ENTRIES,
+    /** The Stores return rows together with their entries. */
+    ROWS_WITH_ENTRIES;
+
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final LongAdder uses = new LongAdder();
+
+    public void count() {
+        if (ShortcutProbe.IS_ENABLED) {
+            uses.increment();
+        }
+    }
+
+    /** Counts a use if the shortcut is taken, and returns whether it is. */
+    public boolean countIf(boolean isTaken) {
+        if (isTaken) {
+            count();
+        }
+        return isTaken;
+    }
+
+    public long uses() {
+        return uses.sum();
+    }
+}

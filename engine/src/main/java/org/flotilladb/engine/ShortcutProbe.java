@@ -1,0 +1,57 @@
+package org.flotilladb.engine;
+
+/**
+ * Lets a test reach with a few rows what otherwise needs large tables or a rare race. It works only with
+ * {@code -Dflotilla.failPoints=true}; in other processes the JIT compiler removes its branches. One probe applies to all databases of
+ * the process, and is called on the threads of their sessions.
+ */
+public abstract class ShortcutProbe {
+    static final boolean IS_ENABLED = Boolean.getBoolean("flotilla.failPoints");
+
+    private static final ShortcutProbe NONE = new ShortcutProbe() {};
+
+    private static volatile ShortcutProbe installed = NONE;
+
+    /** Why a statement must start again. A statement that cannot do so for this reason continues. */
+    public enum Restart {
+        NONE,
+        /** As if its result had outgrown the heap. */
+        LARGE_RESULT,
+        /** As if another transaction had changed its rows. */
+        CONFLICT
+    }
+
+    /** Returns the number of rows that replaces each higher threshold of a shortcut. */
+    protected int maxRows() {
+        return Integer.MAX_VALUE;
+    }
+
+    /** Called for each row that a statement of the user reads. The statement waits for the call. */
+    protected Restart readsRow(String user) {
+        return Restart.NONE;
+    }
+
+    public final void install() {
+        if (!IS_ENABLED) {
+            throw new IllegalStateException("A probe needs -Dflotilla.failPoints=true.");
+        }
+        installed = this;
+    }
+
+    public static void uninstall() {
+        installed = NONE;
+    }
+
+    public static boolean isInstalled() {
+        return IS_ENABLED && installed != NONE;
+    }
+
+    /** Returns a threshold in rows or keys. */
+    public static int rows(int usual) {
+        return IS_ENABLED ? Math.min(usual, installed.maxRows()) : usual;
+    }
+
+    public static Restart atRow(String user) {
+        return installed.readsRow(user);
+    }
+}
