@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -194,22 +195,11 @@ public class InsertChecksTest {
     }
 
     @Test
-    void batchThatCommittedItselfIsNotRepeated() throws SQLException {
+    void batchThatMayCommitItselfDoesNotRunAsOne() throws SQLException {
         aliases();
-        // The function in the second item commits the first item; the third item fails.
         String sql = "INSERT INTO t VALUES (?1, CASE ?1 WHEN 3 THEN run('COMMIT') ELSE 0 END)";
         here.setAutoCommit(false);
-        assertThrows(
-                SQLException.class,
-                () -> here.executeTogether(sql, 1, h2 -> {
-                    try (PreparedStatement insert = h2.prepareStatement(sql)) {
-                        for (int i : new int[] {2, 3, 1, 1}) {
-                            insert.setInt(1, i);
-                            insert.executeUpdate();
-                        }
-                    }
-                    return 4;
-                }));
+        assertEquals(Optional.empty(), here.executeTogether(sql, 4, h2 -> fail("an item has run")));
         here.rollback();
         here.setAutoCommit(true);
     }

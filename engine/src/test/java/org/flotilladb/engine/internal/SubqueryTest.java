@@ -52,11 +52,21 @@ class SubqueryTest {
                 "INSERT INTO u SELECT id + 10, n FROM t WHERE id + 10 NOT IN (SELECT id FROM u)",
                 "INSERT INTO u SELECT t.id + 10, d.n FROM t LEFT JOIN (SELECT SUM(n) AS n FROM u) d ON TRUE",
                 "SELECT n FROM t WHERE id IN (SELECT n FROM t)",
+                "SELECT n FROM t WHERE n + 0 > (SELECT AVG(n) FROM v)",
+                "SELECT n FROM v WHERE n + 0 > (SELECT AVG(n) FROM on_v)",
+                "WITH w AS (SELECT * FROM t) SELECT n FROM w WHERE n + 0 > (SELECT AVG(n) FROM w)",
+                "SELECT t.n FROM t LEFT JOIN (SELECT AVG(n) AS n FROM v) d ON TRUE",
+                "UPDATE t SET n = 0 WHERE n + 0 > (SELECT AVG(n) FROM on_v)",
+                "INSERT INTO u SELECT id + 10, n FROM v WHERE n + 0 > (SELECT AVG(n) FROM v)",
                 "SELECT n FROM t WHERE id > (SELECT MIN(n) FROM u)",
                 "MERGE INTO u USING t ON u.id = t.id WHEN NOT MATCHED THEN INSERT VALUES (t.id, (SELECT SUM(n) FROM u))"
             })
     void statementRunsUncorrelatedSubqueryOnce(String sql) throws SQLException {
-        run(session, "INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(11, 100)");
+        run(
+                session,
+                "INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(11, 100)",
+                "CREATE VIEW v AS SELECT * FROM t",
+                "CREATE VIEW on_v AS SELECT * FROM v");
         CountingKeySpace counting = new CountingKeySpace(fixture.cluster.process());
         try (SqlDatabase database = SqlDatabases.open(counting, "main", Map.of())) {
             SqlSession counted = fixture.session(database);

@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.internal.h2.QueryStreams;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.job.LeasedJob;
-import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -74,12 +73,10 @@ final class QueryCopy implements ResultTarget {
     /** Receives the rows one by one, like H2's own CREATE TABLE AS. */
     private void runQuery(String sql) throws SQLException {
         Query query = (Query) session.prepare(sql);
-        QueryStreams.prepare(query);
+        Runnable endStream = QueryStreams.prepare(query);
         session.startStatementWithinTransaction(null);
         try {
             RunningCommand.run(session, query, () -> {
-                // H2 never reuses a subquery that it has met before the statement's first read.
-                CatalogMirror.of(session).state(session).transaction(session);
                 try (ResultInterface rest = query.query(0, this)) {
                     while (rest != null && rest.next()) {
                         addRow(rest.currentRow());
@@ -88,6 +85,7 @@ final class QueryCopy implements ResultTarget {
                 return null;
             });
         } finally {
+            endStream.run();
             session.endStatement();
         }
         write(pending);

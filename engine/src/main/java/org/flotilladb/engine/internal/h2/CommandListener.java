@@ -1,26 +1,29 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
+import org.flotilladb.engine.Shortcut;
 import org.h2.api.DatabaseEventListener;
 import org.h2.api.ErrorCode;
 import org.h2.command.Command;
 import org.h2.command.CommandContainer;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.DefineCommand;
+import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.ExecuteImmediate;
 import org.h2.command.dml.Insert;
 import org.h2.command.dml.NoOperation;
 import org.h2.command.dml.Set;
 import org.h2.command.dml.SetTypes;
 import org.h2.command.query.Query;
-import org.h2.command.query.Select;
+import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
+import org.h2.table.TableView;
 
 /**
  * Follows the statements of a mirror, also those of triggers, functions and scripts, and keeps the stack of {@link RunningCommand}. H2 calls
@@ -32,6 +35,8 @@ public final class CommandListener implements DatabaseEventListener {
 
     private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
     private volatile boolean outOfMemory;
+    /** The modification number of the catalog whose views are detached. */
+    private volatile long detachedAt = -1;
 
     /** @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null */
     public CommandListener(BiFunction<SessionLocal, Prepared, Runnable> beforeNested) {
@@ -61,7 +66,7 @@ public final class CommandListener implements DatabaseEventListener {
         RunningCommand running = RunningCommand.innermost();
         if (running != null) {
             running.failed(e);
-            CommandTree.forgetRecursions(running.statement());
+            PlanState.forget(running.statement());
             if (running.sql == sql) {
                 running.end();
             }
@@ -83,25 +88,19 @@ public final class CommandListener implements DatabaseEventListener {
             // H2 repeats the running command after a conflict in a temporary table.
             return;
         }
-        if (outer != null && outer.streams) {
-            session.setLazyQueryExecution(false);
-        }
+        detachViews(session.getDatabase());
         Prepared statement = CommandTree.first(command);
         PreparedPlans.release(statement);
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
-        if (running.statement() instanceof Insert insert) {
-            if (!session.isLazyQueryExecution() && QueryStreams.prepareInsert(insert)) {
-                Shortcut.STREAMED_INSERT.count();
-                session.setLazyQueryExecution(true);
-                running.streams = true;
-                running.alsoOnEnd(() -> session.setLazyQueryExecution(false));
-            }
-        } else if (running.reader() != null && statement instanceof Query query) {
+        chooseStreams(session, running);
+        if (running.statement() instanceof DefineCommand || statement instanceof ExecuteImmediate) {
+            Database database = session.getDatabase();
+            running.alsoOnEnd(() -> forgetPlans(database));
+        }
+        if (running.reader() != null && statement instanceof Query query) {
             if (running.reader().takes(session, query)) {
                 replace(running, new DelegatedQuery(session, running, query));
             }
-        } else if (running.statement() instanceof Select select) {
-            sortLockedRows(select);
         } else if (statement instanceof ExecuteImmediate) {
             replace(running, session, () -> runComputed(session, statement));
         } else if (statement instanceof Set
@@ -115,14 +114,38 @@ public final class CommandListener implements DatabaseEventListener {
         }
     }
 
-    /**
-     * Our indexes let a locking query use their order, so that it locks no rows beyond its limit. Without a limit it sorts its result,
-     * because a row may have changed before it was locked.
-     */
-    private static void sortLockedRows(Select select) {
-        if (select.getForUpdate() != null && select.getFetch() == null) {
-            H2Fields.SORTED_BY_INDEX.set(select, 0);
+    private void detachViews(Database database) {
+        long catalogId = database.getModificationMetaId();
+        if (detachedAt != catalogId) {
+            PlanState.detachViews(database);
+            detachedAt = catalogId;
         }
+    }
+
+    /** LAZY_QUERY_EXECUTION applies only to queries. The engine decides for all other statements. */
+    private static void chooseStreams(SessionLocal session, RunningCommand running) {
+        boolean isLazy = session.isLazyQueryExecution();
+        Prepared statement = running.statement();
+        if (isLazy && statement instanceof Query query) {
+            QueryStreams.prepareOpenResult(query);
+            return;
+        }
+        Query streamed = statement instanceof Insert insert ? QueryStreams.ofInsert(insert) : null;
+        if (Shortcut.STREAMED_INSERT.countIf(streamed != null)) {
+            running.alsoOnEnd(QueryStreams.prepare(streamed));
+            running.streams = true;
+        }
+        if (running.streams != isLazy
+                && (statement instanceof DataChangeStatement || statement instanceof DefineCommand)) {
+            session.setLazyQueryExecution(running.streams);
+            running.alsoOnEnd(() -> session.setLazyQueryExecution(isLazy));
+        }
+    }
+
+    /** H2 keeps plans after REVOKE and CREATE TRIGGER, and the plans of views even after DROP INDEX. */
+    private static void forgetPlans(Database database) {
+        TableView.clearIndexCaches(database);
+        database.getNextModificationMetaId();
     }
 
     /** H2 would run the computed statement without a command, so it would be missing on the stack. */

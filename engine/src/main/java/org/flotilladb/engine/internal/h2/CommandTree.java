@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.h2.command.Command;
 import org.h2.command.CommandContainer;
 import org.h2.command.Prepared;
@@ -28,7 +29,6 @@ import org.h2.expression.Parameter;
 import org.h2.expression.ValueExpression;
 import org.h2.index.Index;
 import org.h2.index.QueryExpressionIndex;
-import org.h2.table.CTE;
 import org.h2.table.Column;
 import org.h2.table.QueryExpressionTable;
 import org.h2.table.Table;
@@ -123,16 +123,35 @@ public final class CommandTree {
      * parameters are left out.
      */
     public static void visit(Prepared statement, Consumer<Object> visitor) {
+        visit(statement, true, visitor);
+    }
+
+    /**
+     * Like {@link #visit}, but only the parts that run, which belong to the session. The definition of a view has parts of the session
+     * that has created it.
+     */
+    public static void visitPlan(Prepared statement, Consumer<Object> visitor) {
+        visit(statement, false, visitor);
+    }
+
+    /** Returns whether {@link #visit} would find such a part in a statement or expression. */
+    public static boolean any(Object root, Predicate<Object> test) {
+        boolean[] found = {false};
+        visit(root, true, part -> found[0] = found[0] || test.test(part));
+        return found[0];
+    }
+
+    private static void visit(Object root, boolean withDefinitions, Consumer<Object> visitor) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         ArrayDeque<Object> open = new ArrayDeque<>();
-        open.add(statement);
+        open.add(root);
         while (!open.isEmpty()) {
             Object part = open.remove();
             if (part instanceof ExpressionColumn) {
                 visitor.accept(part);
             } else if (seen.add(part)) {
                 visitor.accept(part);
-                if (hasParts(part)) {
+                if (hasParts(part, withDefinitions)) {
                     for (Field field : PART_FIELDS.get(part.getClass())) {
                         add(H2Fields.read(field, part), open);
                     }
@@ -141,19 +160,10 @@ public final class CommandTree {
         }
     }
 
-    /** Called when a statement has ended early. H2 would take the rows of an unfinished recursion for the result of the next one. */
-    public static void forgetRecursions(Prepared statement) {
-        visit(statement, part -> {
-            if (part instanceof CTE table) {
-                table.setRecursiveResult(null);
-            }
-        });
-    }
-
     /** The expressions of stored columns belong to their table, not to the statement. */
-    private static boolean hasParts(Object part) {
+    private static boolean hasParts(Object part, boolean withDefinitions) {
         if (part instanceof Table) {
-            return part instanceof QueryExpressionTable || part instanceof VirtualTable;
+            return (withDefinitions && part instanceof QueryExpressionTable) || part instanceof VirtualTable;
         }
         if (part instanceof Column column) {
             return column.getTable() == null;

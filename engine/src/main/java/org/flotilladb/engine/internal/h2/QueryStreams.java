@@ -1,68 +1,120 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import org.flotilladb.engine.Shortcut;
 import org.h2.command.dml.Insert;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.command.query.SelectUnion;
-import org.h2.engine.DbObject;
-import org.h2.expression.aggregate.JavaAggregate;
-import org.h2.expression.function.JavaFunction;
+import org.h2.command.query.SelectUnion.UnionType;
 import org.h2.index.QueryExpressionIndex;
-import org.h2.schema.UserDefinedFunction;
+import org.h2.index.RecursiveIndex;
+import org.h2.table.TableFilter;
+import org.h2.table.TableView;
+import org.h2.value.TypeInfo;
+import org.h2.value.Value;
 
 /**
- * Prepares queries whose rows are written while they are read. H2 would first collect all rows on the heap, unless it runs the query
- * lazily. Stateless.
+ * Chooses the queries of a statement that H2 may run lazily. A lazy query keeps its position in its plan, which all uses of a view or of a
+ * WITH query share. So a query is lazy only if nothing else can run it before its last row. Used by the thread of the session.
  */
 public final class QueryStreams {
-    private QueryStreams() {}
+    private final List<Query> queries = new ArrayList<>();
+    /** The query of a view or derived table, once for each use. */
+    private final List<Query> sources = new ArrayList<>();
 
-    /** Returns whether an INSERT can stream its query. Code of users would notice that the query runs between the writes. */
-    static boolean prepareInsert(Insert insert) {
-        Query query = (Query) H2Fields.INSERT_QUERY.get(insert);
-        if (query == null || H2Fields.INSERT_UPDATES.get(insert) != null) {
-            return false;
-        }
-        HashSet<DbObject> ofTable = new HashSet<>();
-        insert.getTable().addDependencies(ofTable);
-        List<?> triggers = insert.getTable().getTriggers();
-        boolean[] runsUserCode = {
-            (triggers != null && !triggers.isEmpty())
-                    || ofTable.stream().anyMatch(UserDefinedFunction.class::isInstance)
-        };
-        CommandTree.visit(
-                query, part -> runsUserCode[0] |= part instanceof JavaFunction || part instanceof JavaAggregate);
-        if (!runsUserCode[0]) {
-            prepare(query);
-        }
-        return !runsUserCode[0];
-    }
+    private final boolean outlivesStatement;
+    /** Whether code or a recursion may plan further uses while the statement runs. */
+    private boolean hasUnknownUses;
 
-    /** Keeps subqueries and joined queries eager. H2 reuses no result of a lazy query, so it would run them again for each row. */
-    public static void prepare(Query query) {
-        List<Query> readOnce = new ArrayList<>();
-        addReadOnce(query, readOnce);
-        CommandTree.visit(query, part -> {
-            if (part instanceof Query inner && !readOnce.contains(inner)) {
-                inner.setNeverLazy(true);
+    private QueryStreams(Query query, boolean outlivesStatement) {
+        this.outlivesStatement = outlivesStatement;
+        CommandTree.visitPlan(query, part -> {
+            if (part instanceof Query each) {
+                queries.add(each);
+            } else if (part instanceof TableFilter filter && filter.getIndex() instanceof QueryExpressionIndex source) {
+                sources.add(source.getQuery());
             }
+            hasUnknownUses |= part instanceof RecursiveIndex
+                    || StatementEffects.hasEffects(part)
+                    || StatementEffects.passesConnection(part);
         });
     }
 
-    private static void addReadOnce(Query query, List<Query> readOnce) {
-        readOnce.add(query);
+    /** A table that hides the writes of a statement from its queries, see {@link RunningCommand#readsUpTo}. */
+    public interface StreamTarget {}
+
+    /** Returns the query of an INSERT if nothing can notice that it runs between the writes, and null otherwise. */
+    static Query ofInsert(Insert insert) {
+        Query query = (Query) H2Fields.INSERT_QUERY.get(insert);
+        boolean streams = query != null
+                && H2Fields.INSERT_UPDATES.get(insert) == null
+                && insert.getTable() instanceof StreamTarget
+                && !StatementEffects.tablesRunCode(insert)
+                && !CommandTree.any(
+                        query,
+                        part -> StatementEffects.hasEffects(part)
+                                || StatementEffects.passesConnection(part)
+                                || StatementEffects.readsSession(part));
+        return streams ? query : null;
+    }
+
+    /** Prepares a query whose rows are all read within its statement. Returns what the caller must run afterwards. */
+    public static Runnable prepare(Query query) {
+        List<Query> eager = new QueryStreams(query, false).keepOthersEager(query);
+        // Another statement may stream the same view.
+        return () -> eager.forEach(each -> each.setNeverLazy(false));
+    }
+
+    /** Prepares a query whose rows the application reads between other statements, which may use the same views. */
+    static void prepareOpenResult(Query query) {
+        new QueryStreams(query, true).keepOthersEager(query);
+    }
+
+    /** Eager subqueries also run only once, because H2 reuses no result of a lazy query. */
+    private List<Query> keepOthersEager(Query query) {
+        stream(query);
+        queries.removeIf(Query::isNeverLazy);
+        queries.forEach(each -> each.setNeverLazy(true));
+        return queries;
+    }
+
+    private void stream(Query query) {
+        if (query instanceof SelectUnion union && !passesRowsUnchanged(union)) {
+            return;
+        }
+        queries.remove(query);
         if (query instanceof SelectUnion union) {
-            addReadOnce(union.getLeft(), readOnce);
-            addReadOnce(union.getRight(), readOnce);
+            stream(union.getLeft());
+            stream(union.getRight());
         } else if (query instanceof Select select
                 && select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex source
-                && source.getQuery() != null) {
+                && !hasUnknownUses
+                && !(outlivesStatement && source.getTable() instanceof TableView)
+                && sources.indexOf(source.getQuery()) == sources.lastIndexOf(source.getQuery())) {
             Shortcut.STREAMED_VIEW.count();
-            addReadOnce(source.getQuery(), readOnce);
+            stream(source.getQuery());
         }
+    }
+
+    /** A lazy UNION ALL does not convert the values of its parts. */
+    private static boolean passesRowsUnchanged(SelectUnion union) {
+        boolean isUnchanged = union.getUnionType() == UnionType.UNION_ALL;
+        for (int i = 0; i < union.getColumnCount(); i++) {
+            TypeInfo type = union.getExpressions().get(i).getType();
+            for (Query part : List.of(union.getLeft(), union.getRight())) {
+                isUnchanged &= needsNoConversion(part.getExpressions().get(i).getType(), type);
+            }
+        }
+        return isUnchanged;
+    }
+
+    private static boolean needsNoConversion(TypeInfo from, TypeInfo to) {
+        return switch (from.getValueType()) {
+            case Value.NULL -> true;
+            case Value.CHAR, Value.BINARY, Value.ENUM, Value.ARRAY, Value.ROW -> from.equals(to);
+            default -> from.getValueType() == to.getValueType() && from.getScale() == to.getScale();
+        };
     }
 }

@@ -13,11 +13,11 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Command;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.CreateTable;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
-import org.h2.mvstore.db.MVTable;
 import org.h2.table.Table;
 
 /**
@@ -29,6 +29,7 @@ public final class RunningCommand {
     private static final long NEVER = Long.MAX_VALUE;
 
     private static final VarHandle STATEMENT_DATA_ID = H2Fields.STATEMENT_DATA_ID.handle(SessionLocal.class);
+    private static final VarHandle SNAPSHOT_DATA_ID = H2Fields.SNAPSHOT_DATA_ID.handle(SessionLocal.class);
 
     private static final ThreadLocal<RunningCommand> INNERMOST = new ThreadLocal<>();
 
@@ -46,11 +47,13 @@ public final class RunningCommand {
     /** Whether the engine, not the user, has switched on lazy execution for this statement. */
     boolean streams;
 
-    /** H2 reuses the result of a subquery if its tables have no higher modification number than this. */
+    /** H2 reuses the results that the session has computed since it got this modification number. */
     private long dataId;
 
     private boolean hasRead;
     private final List<Table> written = new ArrayList<>(0);
+    /** Whether its queries read a table that its functions have written. */
+    private boolean readsWritten;
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
@@ -107,9 +110,9 @@ public final class RunningCommand {
                 && (running.statement instanceof Query || running.statement instanceof DataChangeStatement)) {
             running.outer.executed = running.statement;
         }
-        running.dataId = session.getDatabase().getNextModificationDataId();
-        STATEMENT_DATA_ID.set(session, running.dataId);
+        running.renewResults();
         INNERMOST.set(running);
+        PlanState.begin(running);
         return running;
     }
 
@@ -139,6 +142,12 @@ public final class RunningCommand {
         for (RunningCommand each = INNERMOST.get(); each != null && each != outer; each = each.outer) {
             if (each.onEnd != null) {
                 each.onEnd.run();
+            }
+            if (each.isNested()) {
+                PlanState.forget(each.statement);
+                each.outer.limitReuse();
+            } else if (each.session != null) {
+                PlanState.end(each.statement);
             }
         }
         if (executed != null && outer != null && outer.session == null) {
@@ -179,7 +188,7 @@ public final class RunningCommand {
 
     /** Returns whether another statement of the session has caused this one. */
     public boolean isNested() {
-        return outer != null && outer.session == session;
+        return session != null && outer != null && outer.session == session;
     }
 
     /** Returns true once, at the first access of the statement to the key space. */
@@ -194,11 +203,18 @@ public final class RunningCommand {
     /** From now on the statement reads the write buffer as it is now. A cascade is a change within a change. */
     public void changeBegins(Table table, KeyTransaction transaction) {
         scope = new ReadScope(scope, table, transaction, transaction.mark());
+        if (statement instanceof CreateTable) {
+            // H2 has planned its query only after the start.
+            PlanState.begin(this);
+        }
     }
 
     public void changeEnds(Table table) {
         if (isChanging(table)) {
             scope = scope.outer;
+            if (scope == null) {
+                renewResults();
+            }
         }
     }
 
@@ -214,11 +230,22 @@ public final class RunningCommand {
         }
         ReadScope before = running.scope;
         running.scope = ROW_CHECKS;
+        running.limitReuse();
         try {
             return checks.getAsBoolean();
         } finally {
             running.scope = before;
+            running.limitReuse();
         }
+    }
+
+    /**
+     * Returns the session whose transaction a read belongs to. H2 runs a view or derived table in a constraint or default on the session
+     * that has defined it.
+     */
+    public static SessionLocal readerFor(SessionLocal session) {
+        RunningCommand running = INNERMOST.get();
+        return running != null && running.scope == ROW_CHECKS ? running.session : session;
     }
 
     /** Records a write of this statement, which is also one of the statements that have caused it. */
@@ -226,8 +253,13 @@ public final class RunningCommand {
         for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
             if (!each.written.contains(table)) {
                 each.written.add(table);
+                each.readsWritten |= each.scope == null && CommandTree.any(each.statement, part -> part == table);
+            }
+            if (each.readsWritten && each.scope == null) {
+                each.dataId = session.getDatabase().getNextModificationDataId();
             }
         }
+        limitReuse();
     }
 
     /** Returns the position in the write buffer up to which a read of the table sees writes, or -1 for all. */
@@ -239,13 +271,25 @@ public final class RunningCommand {
         return hides ? scope.mark : -1;
     }
 
+    /** Lets H2 reuse no result that it has computed so far, whatever kind of table it has read. */
+    private void renewResults() {
+        dataId = session.getDatabase().getNextModificationDataId();
+        limitReuse();
+    }
+
+    /** H2 takes the session's number for a further table of each query. The queries of constraints belong to all sessions. */
+    private void limitReuse() {
+        STATEMENT_DATA_ID.set(session, dataId);
+        SNAPSHOT_DATA_ID.set(session, scope == ROW_CHECKS ? NEVER : dataId);
+    }
+
     /**
-     * Implements {@link Table#getMaxDataModificationId}, so that H2 reuses a subquery within one statement. Before the first read, H2 asks
-     * for the query of the statement itself, and would keep its whole result on the heap.
+     * Implements {@link Table#getMaxDataModificationId}. Within a statement the number of the session decides, so the table adds
+     * nothing. A number of the table would reach other sessions through a view.
      */
-    public static long modificationId(Table table) {
+    public static long modificationId() {
         RunningCommand running = innermost();
-        return running != null && running.mayReuseRows(table) ? running.dataId : NEVER;
+        return running == null || running.scope == ROW_CHECKS ? NEVER : 0;
     }
 
     /** Returns whether the statement sees the table as in its earlier reads. */
@@ -256,18 +300,6 @@ public final class RunningCommand {
     /** Returns whether all reads of the statement see the same rows, whenever they happen. */
     public boolean hasStableRows() {
         return reader() != null && (streams || !session.isLazyQueryExecution());
-    }
-
-    /**
-     * Makes H2 forget the results of earlier statements for temporary tables. It would reuse them although a parameter in a WITH clause has
-     * changed (issue 4228 of H2).
-     */
-    public static void forgetResults(Iterable<Table> tables) {
-        for (Table table : tables) {
-            if (table instanceof MVTable temporary) {
-                temporary.setModificationDataId(table.getDatabase().getNextModificationDataId());
-            }
-        }
     }
 
     // ---- the call of the driver -------------------------------------------------------------------------------------

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.List;
 import java.util.function.Function;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.QueryLimits;

@@ -1,13 +1,13 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RunningCommand;

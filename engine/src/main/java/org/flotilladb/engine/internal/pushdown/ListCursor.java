@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.engine.SessionLocal;

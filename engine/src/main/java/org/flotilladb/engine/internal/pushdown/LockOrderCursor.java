@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;

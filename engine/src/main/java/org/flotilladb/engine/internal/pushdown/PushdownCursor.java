@@ -6,18 +6,15 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
-import org.h2.expression.Expression;
-import org.h2.expression.ExpressionColumn;
-import org.h2.expression.Operation0;
 import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
 import org.h2.index.IndexCondition;
-import org.h2.index.IndexCursor;
 import org.h2.result.ResultInterface;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
@@ -30,7 +27,7 @@ import org.h2.value.ValueNull;
  * Replaces the cursor through which a statement of H2 searches an index, because H2 does not tell the index which query is searching. The
  * plan and its indexes remain the same. Used by the thread of the session.
  */
-public class PushdownCursor extends IndexCursor implements RowsAhead {
+public class PushdownCursor extends RestartingCursor implements RowsAhead {
     final TableFilter filter;
     private final AllColumnsForPlan namedColumns;
     boolean reverse;
@@ -81,15 +78,6 @@ public class PushdownCursor extends IndexCursor implements RowsAhead {
         taken = 0;
         found = null;
         boolean isOneRange = isOneRange(conditions);
-        if (!isOneRange) {
-            // For IN, H2 would first continue the cursor of an execution that has ended early, and return its rows
-            // twice.
-            H2Fields.CURSOR.set(this, null);
-        }
-        if (index != null && mayHaveSubquery(conditions)) {
-            // H2 never reuses the result of a query that it has once run before the first read of its statement.
-            index.beginReading(session);
-        }
         if (index == null || !index.pushesDown(session)) {
             super.find(session, conditions);
             return;
@@ -141,16 +129,6 @@ public class PushdownCursor extends IndexCursor implements RowsAhead {
                 .filter(value -> value != ValueNull.INSTANCE)
                 .map(value -> column.convert(session, value))
                 .iterator();
-    }
-
-    private static boolean mayHaveSubquery(ArrayList<IndexCondition> conditions) {
-        for (int i = 0; i < conditions.size(); i++) {
-            Expression value = conditions.get(i).getExpression();
-            if (!(value instanceof Operation0) && !(value instanceof ExpressionColumn)) {
-                return true;
-            }
-        }
-        return false;
     }
 
     static boolean isOneRange(ArrayList<IndexCondition> conditions) {

@@ -24,9 +24,6 @@ public interface PushdownIndex {
         public static final Matches NONE = new Matches(List.of(), true);
     }
 
-    /** Fixes what the statement reads, unless it has read before. */
-    void beginReading(SessionLocal session);
-
     /** False if the session leaves all searches to H2. */
     boolean pushesDown(SessionLocal session);
 

@@ -76,13 +76,11 @@ final class SearchPlan {
 
     private boolean isInExists() {
         RunningCommand running = RunningCommand.of(filter.getSession());
-        boolean[] found = {false};
-        if (running != null && running.statement() != select) {
-            CommandTree.visit(
-                    running.statement(),
-                    part -> found[0] |= part instanceof ExistsPredicate && H2Fields.SUBQUERY.get(part) == select);
-        }
-        return found[0];
+        return running != null
+                && running.statement() != select
+                && CommandTree.any(
+                        running.statement(),
+                        part -> part instanceof ExistsPredicate && H2Fields.SUBQUERY.get(part) == select);
     }
 
     private int distinctColumns(EntryLayout layout) {

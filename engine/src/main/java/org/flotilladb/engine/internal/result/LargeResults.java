@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.result;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.List;
-import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.h2.PlanState;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.QueryRunner;
 import org.flotilladb.engine.internal.h2.QueryStreams;
@@ -88,7 +88,7 @@ public final class LargeResults implements QueryRunner {
                 try {
                     return query.query(maxRows);
                 } catch (Outgrown e) {
-                    CommandTree.forgetRecursions(query);
+                    PlanState.forget(query);
                 }
             }
             Shortcut.LARGE_RESULT.count();
@@ -120,9 +120,7 @@ public final class LargeResults implements QueryRunner {
     private static ResultInterface build(SessionLocal session, Query query, long maxRows) {
         QueryLimits own = QueryLimits.of(query, session);
         if (own == null || !canBuild(session, query) || (query instanceof Select && H2Fields.JUMPS.isSet(query))) {
-            QueryStreams.prepare(query);
-
-            return query.query(maxRows);
+            return collect(session, query, maxRows);
         }
         QueryLimits limits = new QueryLimits(own.offset(), maxRows > 0 ? Math.min(maxRows, own.fetch()) : own.fetch());
         SortOrder order = (SortOrder) H2Fields.ORDER.get(query);
@@ -143,6 +141,15 @@ public final class LargeResults implements QueryRunner {
                 addRows(query, builder);
             }
             return builder.finish();
+        }
+    }
+
+    private static ResultInterface collect(SessionLocal session, Query query, long maxRows) {
+        session.setLazyQueryExecution(false);
+        try {
+            return query.query(maxRows);
+        } finally {
+            session.setLazyQueryExecution(true);
         }
     }
 
@@ -167,7 +174,7 @@ public final class LargeResults implements QueryRunner {
         Object[] clauses = CLAUSES.stream().map(field -> field.get(select)).toArray();
         boolean distinct = H2Fields.IS_DISTINCT.isSet(select);
         boolean withTies = select.isWithTies();
-        QueryStreams.prepare(select);
+        Runnable endStream = QueryStreams.prepare(select);
         CLAUSES.forEach(field -> field.set(select, null));
         H2Fields.IS_DISTINCT.set(select, false);
         select.setWithTies(false);
@@ -177,6 +184,7 @@ public final class LargeResults implements QueryRunner {
                 needsMore = builder.add(rows.currentRow());
             }
         } finally {
+            endStream.run();
             for (int i = 0; i < clauses.length; i++) {
                 CLAUSES.get(i).set(select, clauses[i]);
             }

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.sequence;
 
-import org.flotilladb.engine.Shortcut;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.flotilladb.engine.internal.table.TakenSequenceValues.Received;
 import org.flotilladb.engine.keyspace.KeySpaceException;

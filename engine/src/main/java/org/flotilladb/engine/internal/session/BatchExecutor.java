@@ -1,13 +1,16 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Optional;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.session.StatementRunner.Batch;
+import org.flotilladb.engine.internal.statement.StatementDescription;
+import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 
@@ -26,6 +29,14 @@ final class BatchExecutor {
     BatchExecutor(FlotillaSession session, StatementRunner runner) {
         this.session = session;
         this.runner = runner;
+    }
+
+    /** Returns whether the items can run a second time without a trace of the first. */
+    static boolean suits(Known known) {
+        StatementDescription statement = known.description();
+        return statement.has(Trait.WRITES_PLAINLY)
+                ? known.shortcuts() != null
+                : statement.has(Trait.ONLY_INSERTS) && !statement.runsCode();
     }
 
     <T> Optional<T> run(String sql, int count, SqlWork<T> items) throws SQLException {
@@ -48,7 +59,7 @@ final class BatchExecutor {
 
     /**
      * Returns whether the driver must report an error immediately. Other errors occur again, at the correct item, when
-     * the items run one by one. That is not possible if a part of the batch was committed, for example by a function.
+     * the items run one by one. That is not possible if the batch may have been committed.
      *
      * @param isPart whether the items are a part of a longer transaction. A conflict has then ended it, and a second
      *     attempt would wait again for the same lock
@@ -82,7 +93,7 @@ final class BatchExecutor {
             if (isFinal(e, false)) {
                 throw e;
             }
-            takeBackValues();
+            runner.takeBack();
             return Optional.empty();
         } finally {
             session.h2Session().setAutoCommit(true);
@@ -100,8 +111,7 @@ final class BatchExecutor {
             release(before[0]);
             return Optional.of(result);
         } catch (SQLException e) {
-            boolean committedSome = begun && session.state().commits() != commits;
-            if (before[0] != null && isOpen() && !committedSome) {
+            if (before[0] != null && isOpen()) {
                 // Also removes rows whose postponed checks were not made.
                 session.h2Connection().rollback(before[0]);
                 release(before[0]);
@@ -109,14 +119,9 @@ final class BatchExecutor {
             if (isFinal(e, true)) {
                 throw e;
             }
-            takeBackValues();
+            runner.takeBack();
             return Optional.empty();
         }
-    }
-
-    /** The items run again, one by one, and take the same values. */
-    private void takeBackValues() {
-        session.state().given().takeBack();
     }
 
     private void release(Savepoint mark) {

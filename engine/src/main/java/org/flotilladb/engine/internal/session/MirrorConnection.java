@@ -5,8 +5,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -164,9 +166,18 @@ final class MirrorConnection {
         }
     }
 
-    /** Returns null if the statement can take none. Triggers and functions might notice a second run. */
-    WriteShortcuts shortcuts(KnownStatements.Known statement) {
-        return statement.shortcuts() == null || mirror.hasUserCode() ? null : statement.shortcuts();
+    /**
+     * Returns whether an open transaction keeps the session on its mirror. One that has only read under READ COMMITTED does not: nobody
+     * notices if it begins again, unless it has savepoints or lazy results.
+     */
+    boolean keepsMirror() {
+        SessionState state = state();
+        return state.inTransaction()
+                && (state.hasWrites()
+                        || !TransactionModes.readsCommitted(session)
+                        || session.hasPendingTransaction()
+                        || session.isLazyQueryExecution()
+                        || H2Fields.SAVEPOINTS.get(session) != null);
     }
 
     void statementEnded() {

@@ -61,8 +61,13 @@ final class NewestReadExecutor {
         this.connection = connection;
     }
 
-    /** Runs a query if it can read the newest versions. The caller has passed the gate. */
-    <T> Outcome<T> run(StatementDescription query, ReadHistory history, QueryRunner reader, SqlWork<T> work)
+    /**
+     * Runs a query if it can read the newest versions. The caller has passed the gate.
+     *
+     * @param keepsMirror whether the query belongs to a transaction that cannot move to a newer mirror
+     */
+    <T> Outcome<T> run(
+            StatementDescription query, ReadHistory history, QueryRunner reader, boolean keepsMirror, SqlWork<T> work)
             throws SQLException {
         if (!connection.mirror().keySpace().servesNewest()) {
             return Outcome.refused(RemoteReadReason.NO_NODE);
@@ -73,7 +78,7 @@ final class NewestReadExecutor {
         if (reason != null) {
             return Outcome.refused(reason);
         }
-        if (connection.mirror().retired() && !connection.state().inTransaction()) {
+        if (connection.mirror().retired() && !keepsMirror) {
             // A DDL statement that was undone retires the mirror without a new version of the catalog.
             return Outcome.refused(RemoteReadReason.CATALOG_CHANGED);
         }
@@ -81,17 +86,17 @@ final class NewestReadExecutor {
             history.pause--;
             return Outcome.refused(history.pauseReason);
         }
-        Outcome<T> outcome = attempt(reader, history.readMode, work);
+        Outcome<T> outcome = attempt(reader, history.readMode, keepsMirror, work);
         SessionState state = connection.state();
         if (outcome.refusal != null && state.newest().hasRead() && history.readMode == ReadMode.FEW_KEYS) {
             history.readMode = ReadMode.SNAPSHOT;
             if (state.newest().isRemote() || !mayPass(outcome.refusal)) {
                 return outcome;
             }
-            outcome = attempt(reader, history.readMode, work);
+            outcome = attempt(reader, history.readMode, keepsMirror, work);
         }
         for (int i = 0; i < MAX_RESTARTS && outcome.refusal == RemoteReadReason.ROW_CHANGED; i++) {
-            outcome = attempt(reader, history.readMode, work);
+            outcome = attempt(reader, history.readMode, keepsMirror, work);
         }
         if (outcome.refusal == null) {
             history.pauseAfter = 0;
@@ -118,10 +123,10 @@ final class NewestReadExecutor {
                         && (state.newest().hasRead() || !state.staleness().isAllowed()));
     }
 
-    private <T> Outcome<T> attempt(QueryRunner reader, ReadMode readMode, SqlWork<T> work) throws SQLException {
+    private <T> Outcome<T> attempt(QueryRunner reader, ReadMode readMode, boolean keepsMirror, SqlWork<T> work)
+            throws SQLException {
         SessionState state = connection.state();
         SessionLocal session = connection.session();
-        boolean inside = state.inTransaction();
         boolean isLazy = session.isLazyQueryExecution();
         RunningCommand call = RunningCommand.beginCall();
         RunningCommand.setReader(reader);
@@ -137,7 +142,8 @@ final class NewestReadExecutor {
                 return Outcome.refused(reasonOf(call.refusal(), call));
             }
             // A query without tables may have read the catalog of the mirror.
-            boolean fits = state.endNewest() ? state.newest().fitsCatalog(inside) : inside || isMirrorNewest();
+            boolean fits =
+                    state.endNewest() ? state.newest().fitsCatalog(keepsMirror) : keepsMirror || isMirrorNewest();
             return fits ? new Outcome<>(result, null) : Outcome.refused(RemoteReadReason.CATALOG_CHANGED);
         } catch (SQLException e) {
             boolean isCancelled = e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED && !call.exceedsRows();

@@ -44,6 +44,9 @@ final class StatementLoop<T> {
     /** Null unless the statement may change the catalog. */
     private DdlRoute route;
 
+    /** Whether the statement belongs to a transaction that cannot move to a newer mirror. */
+    private boolean keepsMirror;
+
     private int failures;
 
     /** Whether a shortcut has failed. */
@@ -71,6 +74,8 @@ final class StatementLoop<T> {
 
     /** Describes the statement on the present mirror, which may be outdated. */
     StatementDescription describe() throws SQLException {
+        keepsMirror = connection.keepsMirror();
+        runner.forgetValues();
         Known known = connection.statements().find(sql);
         if (known != null && !known.isRestricted()) {
             description = known.description();
@@ -111,6 +116,9 @@ final class StatementLoop<T> {
         /** Whether no transaction was open before the statement. */
         private boolean first;
 
+        /** Whether the attempt has found out that the session is on the right mirror. */
+        private boolean knowsCatalog;
+
         private DdlGate.Pass pass;
 
         /** Null if the attempt takes none. */
@@ -128,6 +136,7 @@ final class StatementLoop<T> {
             commits = state.commits();
             alone = !state.hasWrites();
             first = !state.inTransaction();
+            knowsCatalog = true;
         }
 
         boolean hasCommitted() {
@@ -153,14 +162,16 @@ final class StatementLoop<T> {
             try {
                 Known known = described();
                 if (onlyPrepares && runner.newest().isMirrorNewest()) {
+                    attempt.knowsCatalog = true;
                     return runner.prepare(description, work);
                 }
                 RemoteReadReason refusal = null;
                 if (!onlyPrepares && known.reads() != null && failures == 0 && route == null) {
-                    NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, work);
+                    NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, keepsMirror, work);
                     refusal = local.refusal();
                     connection.activity().queried(refusal);
                     if (refusal == null) {
+                        attempt.knowsCatalog = true;
                         return local.result();
                     }
                     database.keySpace().countRemoteQuery(refusal);
@@ -170,7 +181,7 @@ final class StatementLoop<T> {
                     early.request(mirror().sequences(), runner.batchItems());
                 }
                 if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch()) {
-                    attempt.shortcuts = connection.shortcuts(known);
+                    attempt.shortcuts = known.shortcuts();
                 }
                 if (attempt.shortcuts != null) {
                     attempt.shortcuts.allow(state(), h2());
@@ -198,7 +209,9 @@ final class StatementLoop<T> {
                 throw surfaced(DbException.convert(e).getSQLException(), attempt);
             } finally {
                 state().checks().forget();
-                state().attemptEnds();
+                if (!state().attemptEnds() || !attempt.knowsCatalog) {
+                    releaseMirror();
+                }
                 state().dropPrepared();
                 state().pass().passes(null, null);
                 connection.statementEnded();
@@ -251,8 +264,19 @@ final class StatementLoop<T> {
         }
     }
 
+    /**
+     * Ends a transaction that must not keep the session on an outdated mirror. H2's parser, a read of the newest versions and a statement
+     * without its timestamp all begin one before the mirror is checked.
+     */
+    private void releaseMirror() {
+        if (!keepsMirror && !state().hasWrites() && !mirror().closedByH2()) {
+            state().startOver(h2());
+        }
+    }
+
     /** Moves to the newest mirror if no transaction is open. A DDL statement may run there, so the session passes its gate, too. */
     private void enterNewestMirror(Attempt attempt) throws SQLException {
+        releaseMirror();
         CatalogMirror entered = mirror();
         connection.statementBegins();
         while (mirror() != entered) {
@@ -277,7 +301,7 @@ final class StatementLoop<T> {
         isUnconfirmed = true;
         connection.activity().runsAgain(false);
         attempt.shortcuts.failed();
-        state.given().takeBack();
+        runner.takeBack();
         state.locks().contended();
         if (attempt.first) {
             state.startOver(h2());
@@ -337,7 +361,7 @@ final class StatementLoop<T> {
         if (!undone || !canRunAgain(e, attempt.single)) {
             throw surfaced(e, attempt);
         }
-        state.given().takeBack();
+        runner.takeBack();
         connection.activity().runsAgain(SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT);
         if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
             state.locks().contended();

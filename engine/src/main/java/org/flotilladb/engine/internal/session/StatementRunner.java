@@ -7,6 +7,7 @@ import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
+import org.flotilladb.engine.internal.h2.SessionValues;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
@@ -45,6 +46,8 @@ final class StatementRunner {
     private final NewestReadExecutor newest;
     private Batch batch = Batch.NONE;
     private int batchItems = 1;
+    /** What the session had before the last attempt; null unless a second one could notice the difference. */
+    private SessionValues valuesBefore;
 
     StatementRunner(MirrorConnection connection) {
         this.connection = connection;
@@ -75,12 +78,12 @@ final class StatementRunner {
         }
     }
 
-    <T> NewestReadExecutor.Outcome<T> runOnNewest(Known query, SqlWork<T> work) throws SQLException {
-        RunningCommand.forgetResults(query.description().tables());
+    <T> NewestReadExecutor.Outcome<T> runOnNewest(Known query, boolean keepsMirror, SqlWork<T> work)
+            throws SQLException {
         if (query.description().has(Trait.EXPLAINS_EXECUTION)) {
             ReadExplanations.begin(null);
         }
-        return newest.run(query.description(), query.reads(), query.results(), work);
+        return newest.run(query.description(), query.reads(), query.results(), keepsMirror, work);
     }
 
     /**
@@ -89,17 +92,19 @@ final class StatementRunner {
      */
     <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
         StatementDescription statement = known.description();
-        RunningCommand.forgetResults(statement.tables());
+        boolean usesValues =
+                statement.runsCode() || statement.has(Trait.READS_SESSION) || statement.kind() == Kind.OTHER;
+        valuesBefore = usesValues ? new SessionValues(connection.session()) : null;
+        if (batch != Batch.NONE && !BatchExecutor.suits(known)) {
+            throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "the items must run one by one");
+        }
         if (batch != Batch.NONE && statement.has(Trait.WRITES_PLAINLY)) {
-            if (connection.shortcuts(known) == null) {
-                throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "the items must run one by one");
-            }
             connection.state().locks().group(KeyLocks.Grouping.BATCH);
         }
         if (batch != Batch.NONE) {
             connection.state().checks().allow(InsertChecks.Scope.BATCH, batch == Batch.AS_TRANSACTION);
         } else if (statement.has(Trait.ONLY_INSERTS)) {
-            connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits);
+            connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits && !statement.runsCode());
         }
         if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
             return withSequences(sql, known, work);
@@ -120,6 +125,20 @@ final class StatementRunner {
             }
             connection.setUsesTemporaries(connection.session().hasPendingTransaction());
         }
+    }
+
+    /** Called before a statement or the items of a batch run again. They then take the same values, and find the same variables. */
+    void takeBack() {
+        connection.state().given().takeBack();
+        if (valuesBefore != null) {
+            valuesBefore.restore();
+        }
+        forgetValues();
+    }
+
+    /** Called before each statement of the driver. */
+    void forgetValues() {
+        valuesBefore = null;
     }
 
     private <T> T withSequences(String sql, Known known, SqlWork<T> work) throws SQLException {
@@ -183,8 +202,7 @@ final class StatementRunner {
         KeyLocks locks = connection.state().locks();
         locks.waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
         locks.statementBegins(
-                statement.has(Trait.WRITES_BY_KEY),
-                statement.has(Trait.WRITES_PLAINLY) && !connection.mirror().hasUserCode());
+                statement.has(Trait.WRITES_BY_KEY), statement.has(Trait.WRITES_PLAINLY) && !statement.runsCode());
         boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
         if (!session.getAutoCommit()) {
             return writesInQuery ? withSavepoint(work) : work.run(connection.h2());

@@ -30,7 +30,7 @@ final class WriteShortcuts {
                 || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
                 || statement.has(Trait.LOCKS_PLAINLY);
         boolean isRepeatable = isPlain
-                && !statement.has(Trait.HAS_EFFECTS)
+                && !statement.runsCode()
                 && !statement.has(Trait.CALLS_ADMIN_FUNCTION)
                 && !statement.has(Trait.EXPLAINS_EXECUTION)
                 && (statement.sequences() == null || statement.kind() == Kind.INSERT)

@@ -228,7 +228,7 @@ public final class StatementAnalyzer {
                 readsRows
                         && (kind == DdlKind.SINGLE || kind == DdlKind.CONDITIONAL)
                         && statement.getParameters().isEmpty()
-                        && !parts.readsSession
+                        && !traits.contains(Trait.READS_SESSION)
                         && !traits.contains(Trait.WRITES_IN_QUERY)
                         && parts.tables.stream().noneMatch(Table::isTemporary));
     }

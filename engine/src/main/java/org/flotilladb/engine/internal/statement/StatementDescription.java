@@ -59,6 +59,10 @@ public record StatementDescription(
         HAS_EFFECTS,
         /** It calls a deterministic function that may run statements. */
         PASSES_CONNECTION,
+        /** A table that it writes has a trigger for it, or an expression with an effect or a query. */
+        TABLES_RUN_CODE,
+        /** It reads a variable or an earlier value of a sequence, which only this session has. */
+        READS_SESSION,
         /** It calls a function of the schema FLOTILLA. */
         CALLS_ADMIN_FUNCTION,
         /** It reads a table of that schema. */
@@ -114,6 +118,11 @@ public record StatementDescription(
                 || kind == Kind.INVALID
                 || has(Trait.CALLS_ADMIN_FUNCTION)
                 || (changesRows() && has(Trait.HAS_EFFECTS));
+    }
+
+    /** Returns whether the statement or its tables run anything that could notice a second run, or read further rows. */
+    public boolean runsCode() {
+        return has(Trait.HAS_EFFECTS) || has(Trait.PASSES_CONNECTION) || has(Trait.TABLES_RUN_CODE);
     }
 
     /** Returns whether the text is one query that runs no other statements and has no effects. */

@@ -1,36 +1,24 @@
 package org.flotilladb.engine.internal.statement;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Fields;
+import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;
+import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
 import org.h2.expression.SequenceValue;
-import org.h2.expression.Variable;
-import org.h2.expression.aggregate.JavaAggregate;
-import org.h2.expression.function.CSVWriteFunction;
-import org.h2.expression.function.CompatibilitySequenceValueFunction;
-import org.h2.expression.function.FileFunction;
-import org.h2.expression.function.JavaFunction;
-import org.h2.expression.function.SessionControlFunction;
-import org.h2.expression.function.SetFunction;
-import org.h2.expression.function.table.JavaTableFunction;
-import org.h2.expression.function.table.LinkSchemaFunction;
 import org.h2.expression.function.table.TableFunction;
-import org.h2.mode.ModeFunction;
-import org.h2.schema.FunctionAlias;
 import org.h2.schema.Schema;
 import org.h2.schema.Sequence;
-import org.h2.schema.TriggerObject;
 import org.h2.table.DataChangeDeltaTable;
 import org.h2.table.DualTable;
 import org.h2.table.MetaTable;
@@ -43,15 +31,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the tables, sequences and functions that parsed statements use. Used by one thread. */
 final class StatementParts {
-    private static final Set<Class<?>> WITH_EFFECTS = Set.of(
-            JavaAggregate.class,
-            SetFunction.class,
-            SessionControlFunction.class,
-            CSVWriteFunction.class,
-            FileFunction.class,
-            LinkSchemaFunction.class);
-    private static final Set<String> LAST_VALUES = Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY");
-
     private final SessionLocal session;
     private final Set<Trait> traits;
     private final Set<Sequence> sequences = new LinkedHashSet<>();
@@ -66,8 +45,6 @@ final class StatementParts {
     int filters;
     /** Whether rows come from a function, a range or another query. */
     boolean generatesRows;
-    /** Whether the result depends on variables or on earlier values of sequences, which only this session has. */
-    boolean readsSession;
 
     StatementParts(SessionLocal session, Set<Trait> traits) {
         this.session = session;
@@ -94,29 +71,19 @@ final class StatementParts {
             if (query.getForUpdate() != null) {
                 traits.add(Trait.LOCKS_ROWS);
             }
-        } else if (part instanceof SequenceValue || part instanceof CompatibilitySequenceValueFunction) {
+        } else if (part instanceof DataChangeStatement change && StatementEffects.tablesRunCode(change)) {
+            traits.add(Trait.TABLES_RUN_CODE);
+        } else if (StatementEffects.readsSession(part)) {
+            traits.add(Trait.READS_SESSION);
+        } else if (StatementEffects.isSequence(part)) {
             addSequence((Expression) part);
-        } else if (hasEffects(part)) {
+        }
+        if (StatementEffects.hasEffects(part)) {
             traits.add(Trait.HAS_EFFECTS);
-        } else if (isJava(part)
-                && Arrays.stream(alias(part).getJavaMethods()).anyMatch(FunctionAlias.JavaMethod::hasConnectionParam)) {
+        } else if (StatementEffects.passesConnection(part)) {
             traits.add(Trait.PASSES_CONNECTION);
         }
         generatesRows |= part instanceof TableFunction;
-        readsSession |= part instanceof Variable
-                || (part instanceof ModeFunction function && LAST_VALUES.contains(function.getName()));
-    }
-
-    private static boolean hasEffects(Object part) {
-        return isJava(part) ? !alias(part).isDeterministic() : WITH_EFFECTS.contains(part.getClass());
-    }
-
-    private static boolean isJava(Object part) {
-        return part instanceof JavaFunction || part instanceof JavaTableFunction;
-    }
-
-    private static FunctionAlias alias(Object function) {
-        return (FunctionAlias) H2Fields.FUNCTION_ALIAS.get(function);
     }
 
     private void addTable(Table table) {
@@ -128,10 +95,6 @@ final class StatementParts {
         } else if (table instanceof MetaTable && table.getName().equalsIgnoreCase("SEQUENCES")) {
             traits.add(Trait.SHOWS_SEQUENCES);
         }
-        List<TriggerObject> triggers = table.getTriggers();
-        if (triggers != null && triggers.stream().anyMatch(TriggerObject::isSelectTrigger)) {
-            traits.add(Trait.HAS_EFFECTS);
-        }
         if (table instanceof VirtualTable || table instanceof QueryExpressionTable) {
             generatesRows |= !(table instanceof DualTable);
         } else {
@@ -140,10 +103,6 @@ final class StatementParts {
     }
 
     private void addSequence(Expression call) {
-        if (H2Fields.IS_CURRENT_VALUE.isSet(call)) {
-            readsSession = true;
-            return;
-        }
         sequenceCalls++;
         if (call instanceof SequenceValue) {
             sequences.add((Sequence) H2Fields.SEQUENCE.get(call));

@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 

@@ -56,11 +56,6 @@ final class DelegateIndex extends Index implements PushdownIndex {
     }
 
     @Override
-    public void beginReading(SessionLocal session) {
-        rows.beginReading(session);
-    }
-
-    @Override
     public boolean pushesDown(SessionLocal session) {
         return rows.pushesDown(session);
     }

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -60,7 +60,8 @@ final class EntryCursor implements Cursor, RowsAhead {
         this.mark = mark;
         this.distinctColumns = search.distinctColumns();
         this.isLocal = index.isLocal();
-        this.batchSize = ShortcutProbe.rows(search.rowCount() > 0 ? Math.min(search.rowCount(), MAX_BATCH) : FIRST_BATCH);
+        this.batchSize =
+                ShortcutProbe.rows(search.rowCount() > 0 ? Math.min(search.rowCount(), MAX_BATCH) : FIRST_BATCH);
         Shortcut.COVERING_INDEX.countIf(use == RowUse.HARDLY);
         Shortcut.EXISTS_FROM_INDEX.countIf(use == RowUse.NEVER);
         Shortcut.DISTINCT_ENTRIES.countIf(distinctColumns > 0);

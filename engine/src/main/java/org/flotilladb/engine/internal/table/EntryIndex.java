@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.EntryLayout;
@@ -302,11 +302,6 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     @Override
-    public void beginReading(SessionLocal session) {
-        regionTable.transaction(session);
-    }
-
-    @Override
     public boolean pushesDown(SessionLocal session) {
         return regionTable.rowIndex().pushesDown(session);
     }
@@ -423,7 +418,8 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         }
         List<byte[]> prefixes = new ArrayList<>(keys.size());
         keys.forEach(key -> prefixes.add(splitKey(session, key)));
-        int maxRows = ShortcutProbe.rows(search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES);
+        int maxRows =
+                ShortcutProbe.rows(search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES);
         boolean isUnique = columnCount == uniqueColumnColumn;
         try {
             KeyTransaction transaction = regionTable.transaction(session);

@@ -1,13 +1,13 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
@@ -17,7 +17,6 @@ import org.h2.command.Command;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 import org.h2.result.Row;
-import org.h2.schema.TriggerObject;
 import org.h2.table.Column;
 
 /**
@@ -55,7 +54,7 @@ public final class InsertChecks {
 
     /** A table into which rows are inserted. */
     interface Target extends StoredTable {
-        List<TriggerObject> getTriggers();
+        boolean hasInsertTrigger();
 
         Column[] getColumns();
 
@@ -147,15 +146,7 @@ public final class InsertChecks {
 
     /** Called at the beginning of each statement that inserts rows. */
     void begins(SessionLocal session, Target target) {
-        if (scope == Scope.NONE || table != null || target.physicalId() == 0) {
-            return;
-        }
-        List<?> triggers = target.getTriggers();
-        if (triggers != null && !triggers.isEmpty()) {
-            if (scope == Scope.BATCH) {
-                // A trigger must not run twice for one row.
-                throw DbException.getUnsupportedException("a batch run as one, into a table with triggers");
-            }
+        if (scope == Scope.NONE || table != null || target.physicalId() == 0 || target.hasInsertTrigger()) {
             return;
         }
         table = target;

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.Shortcut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.TableLock;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
@@ -112,7 +112,8 @@ public final class KeyLocks {
     }
 
     private boolean locksNextRow(SessionLocal session) {
-        return locksRows(session) || Shortcut.HOT_ROW.countIf(queues && writtenRows == 0 && TransactionModes.readsCommitted(session));
+        return locksRows(session)
+                || Shortcut.HOT_ROW.countIf(queues && writtenRows == 0 && TransactionModes.readsCommitted(session));
     }
 
     /** Returns the row with its lock if the statement will write it. Otherwise returns null, and the caller reads it. */

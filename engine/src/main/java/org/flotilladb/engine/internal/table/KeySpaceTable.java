@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.ShortcutProbe;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -14,9 +14,11 @@ import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
+import org.flotilladb.engine.internal.h2.QueryStreams;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -41,7 +43,6 @@ import org.h2.table.IndexColumn;
 import org.h2.table.Table;
 import org.h2.table.TableBase;
 import org.h2.table.TableType;
-import org.h2.table.TableView;
 import org.h2.value.TypeInfo;
 
 /**
@@ -49,7 +50,7 @@ import org.h2.value.TypeInfo;
  * key of a row ends with its number: the primary key if that is one whole number, otherwise a number from a counter. A
  * mirror has one object for each table, which all sessions of the mirror use. Safe for many threads.
  */
-public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.Target {
+public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.Target, QueryStreams.StreamTarget {
     private final MirrorContext mirror;
     private final Database h2;
     private final long physicalId;
@@ -172,7 +173,8 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     @Override
     public KeyTransaction transaction(SessionLocal session) {
         try {
-            KeyTransaction transaction = mirror.state(session).transaction(session, this);
+            SessionLocal reader = physicalId == 0 ? session : RunningCommand.readerFor(session);
+            KeyTransaction transaction = mirror.state(reader).transaction(reader, this);
             ReadExplanations.note(this, prefix, transaction);
             return transaction;
         } catch (KeySpaceException e) {
@@ -245,6 +247,11 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             super.fireAfterRow(session, null, row, false);
             return true;
         });
+    }
+
+    @Override
+    public boolean hasInsertTrigger() {
+        return StatementEffects.hasTrigger(this, Trigger.INSERT);
     }
 
     @Override
@@ -484,13 +491,6 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     @Override
-    public void removeIndex(Index index) {
-        super.removeIndex(index);
-        // Each session keeps the plans of views for some seconds, and would find no rows in this index.
-        TableView.clearIndexCaches(database);
-    }
-
-    @Override
     public Index getScanIndex(SessionLocal session) {
         return rows;
     }
@@ -601,7 +601,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public long getMaxDataModificationId() {
-        return RunningCommand.modificationId(this);
+        return RunningCommand.modificationId();
     }
 
     @Override

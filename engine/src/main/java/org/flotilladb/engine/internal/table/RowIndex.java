@@ -203,11 +203,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     @Override
-    public void beginReading(SessionLocal session) {
-        regionTable.transaction(session);
-    }
-
-    @Override
     public boolean pushesDown(SessionLocal session) {
         return regionTable.mirror().pushesDown(session);
     }

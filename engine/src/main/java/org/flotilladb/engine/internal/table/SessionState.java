@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
 import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.TableNumbers;
@@ -12,6 +11,7 @@ import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 
@@ -62,9 +62,9 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
-    public void attemptEnds() {
-        super.attemptEnds();
+    public boolean attemptEnds() {
         locks.group(KeyLocks.Grouping.NONE);
+        return super.attemptEnds();
     }
 
     /** Called before each statement. Its reads see everything that is committed now. */
@@ -84,7 +84,9 @@ public final class SessionState extends SessionTransaction {
             running.produced(Integer.MAX_VALUE);
         } else if (restart == Restart.CONFLICT && newest().isAllowed()) {
             throw SqlErrorConverter.convert(new KeySpaceException(RemoteReadReason.ROW_CHANGED));
-        } else if (restart == Restart.CONFLICT && isSingle() && !running.statement().isQuery()) {
+        } else if (restart == Restart.CONFLICT
+                && isSingle()
+                && !running.statement().isQuery()) {
             throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.CONFLICT, "a probe"));
         }
     }

@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.txn;
 
-import org.flotilladb.engine.Shortcut;
 import java.util.Objects;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -306,13 +306,15 @@ public abstract class SessionTransaction {
         return single;
     }
 
-    /** Called after each attempt to run a statement. */
-    public void attemptEnds() {
-        if (deferred != null && deferred.dropUnconfirmed()) {
+    /** Called after each attempt to run a statement. Returns false if it has never received its timestamp. */
+    public boolean attemptEnds() {
+        boolean isConfirmed = deferred == null || !deferred.dropUnconfirmed();
+        if (!isConfirmed) {
             schema.writesUndone();
         }
         deferred = null;
         nextTimestamp = Timestamp.AT_BEGIN;
+        return isConfirmed;
     }
 
     /** Ends a transaction whose only statement was undone, so that it can run on a newer mirror. H2 keeps its savepoints. */
@@ -567,7 +569,11 @@ public abstract class SessionTransaction {
         }
         CatalogWrite write = locked(session);
         if (write.firstMark < 0) {
+            // H2 has changed its objects already, so the mirror must not be kept if the announcement fails.
+            MirrorFit fit = write.fit;
+            write.fit = MirrorFit.UNDONE;
             write.change.announce();
+            write.fit = fit;
             write.firstMark = keys().mark() + 1;
         }
     }

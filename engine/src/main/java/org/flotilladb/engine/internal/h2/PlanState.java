@@ -1,0 +1,128 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.lang.invoke.VarHandle;
+import org.h2.command.Prepared;
+import org.h2.command.dml.Insert;
+import org.h2.command.query.Query;
+import org.h2.command.query.Select;
+import org.h2.command.query.SelectUnion;
+import org.h2.engine.Database;
+import org.h2.index.QueryExpressionIndex;
+import org.h2.index.RecursiveIndex;
+import org.h2.schema.Schema;
+import org.h2.table.CTE;
+import org.h2.table.Table;
+import org.h2.table.TableFilter;
+import org.h2.table.TableView;
+
+/**
+ * Keeps what H2 stores in a plan during one execution from reaching another. docs/internals/h2-behavior.md lists this state. Each method
+ * changes only the plans of the calling session, except {@link #detachViews}.
+ */
+public final class PlanState {
+    private static final VarHandle SCANNED_ROWS = H2Fields.SCANNED_ROWS.handle(Prepared.class);
+
+    private PlanState() {}
+
+    /** Called before each execution. Only the first one of a plan has work to do. */
+    static void begin(RunningCommand running) {
+        Prepared statement = running.statement();
+        if ((int) SCANNED_ROWS.get(statement) != 0) {
+            return;
+        }
+        keepNoResult(resultOf(statement));
+        if (adapt(statement)) {
+            running.alsoOnEnd(() -> adapt(statement));
+        }
+    }
+
+    /** Returns whether a part is missing, because H2 plans a recursion only when it runs. */
+    private static boolean adapt(Prepared statement) {
+        boolean[] isIncomplete = {false};
+        CommandTree.visitPlan(statement, part -> {
+            if (part instanceof TableFilter filter) {
+                RestartingCursor.install(filter);
+            } else if (part instanceof Select select && select.getForUpdate() != null && select.getFetch() == null) {
+                // Our indexes let a locking query use their order, so that it locks no rows beyond its limit. Without a
+                // limit it sorts its result, because a row may have changed before it was locked.
+                H2Fields.SORTED_BY_INDEX.set(select, 0);
+            }
+            isIncomplete[0] |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;
+        });
+        return isIncomplete[0];
+    }
+
+    /** Returns the query that has the rows of the statement, or null. */
+    private static Query resultOf(Prepared statement) {
+        if (statement instanceof Insert) {
+            return (Query) H2Fields.INSERT_QUERY.get(statement);
+        }
+        return statement instanceof Query query ? query : null;
+    }
+
+    /** Such a query runs once in a statement, unless it starts again without its clauses. */
+    private static void keepNoResult(Query query) {
+        if (query instanceof SelectUnion union) {
+            keepNoResult(union.getLeft());
+            keepNoResult(union.getRight());
+        } else if (query != null) {
+            query.disableCache();
+        }
+    }
+
+    /** Called after a statement of the application. Frees the rows of its first view, which may be as many as it has returned. */
+    static void end(Prepared statement) {
+        freeSource(resultOf(statement));
+    }
+
+    private static void freeSource(Query query) {
+        if (query instanceof SelectUnion union) {
+            freeSource(union.getLeft());
+            freeSource(union.getRight());
+        } else if (query instanceof Select select
+                && select.getTopTableFilter() != null
+                && select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex source
+                && !(source instanceof RecursiveIndex)) {
+            forgetResult(source.getQuery());
+            freeSource(source.getQuery());
+        }
+    }
+
+    /**
+     * Called after a statement that has ended early, or has run within another. H2 would take the rows of an unfinished recursion for the
+     * result of the next one, and would give the outer statement the rows of a view as the inner one has seen them.
+     */
+    public static void forget(Prepared statement) {
+        CommandTree.visitPlan(statement, part -> {
+            if (part instanceof CTE table) {
+                table.setRecursiveResult(null);
+            } else if (part instanceof Query query) {
+                forgetResult(query);
+            }
+        });
+    }
+
+    private static void forgetResult(Query query) {
+        if (query instanceof SelectUnion union) {
+            forgetResult(union.getLeft());
+            forgetResult(union.getRight());
+        }
+        H2Fields.LAST_RESULT.set(query, null);
+        H2Fields.LAST_EXISTS.set(query, null);
+    }
+
+    /**
+     * Lets all views report the modification number 0. A view would remember, for all sessions, the number of the session that has created
+     * it. This changes no result, but a subquery on the view would run again for each row while that number is higher than its own.
+     */
+    static void detachViews(Database database) {
+        for (Schema schema : database.getAllSchemasNoMeta()) {
+            for (Table table : schema.getAllTablesAndViews(null)) {
+                if (table instanceof TableView) {
+                    H2Fields.VIEW_CHECKED_AT.set(table, Long.MAX_VALUE);
+                    H2Fields.VIEW_DATA_ID.set(table, 0L);
+                }
+            }
+        }
+    }
+}

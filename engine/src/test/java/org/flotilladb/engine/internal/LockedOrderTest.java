@@ -1,0 +1,50 @@
+package org.flotilladb.engine.internal;
+
+import static org.flotilladb.engine.internal.SqlFixture.check;
+import static org.flotilladb.engine.internal.SqlFixture.run;
+
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.flotilladb.engine.SqlSession;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A locking query without a limit is sorted by the values that its rows have when they are locked. */
+public class LockedOrderTest {
+    private static final AtomicReference<SqlSession> OTHER = new AtomicReference<>();
+
+    /** Lets another session change the first row after the query has read it, as if the query had waited for its lock. */
+    public static boolean outbid(int price) throws SQLException {
+        SqlSession other = OTHER.getAndSet(null);
+        if (other != null) {
+            run(other, "UPDATE bids SET price = 99 WHERE price = " + price);
+        }
+        return true;
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "INSERT INTO ranking %s",
+                "INSERT INTO ranking SELECT * FROM (%s)",
+                "INSERT INTO ranking SELECT * FROM UNNEST(ARRAY(%s))",
+                "MERGE INTO ranking KEY (price) %s",
+                "MERGE INTO ranking USING (%s) b ON ranking.price = b.price WHEN NOT MATCHED THEN INSERT VALUES (b.price)",
+                "DROP TABLE ranking; CREATE TABLE ranking AS %s"
+            })
+    void rowThatHasChangedBeforeItsLockHasItsNewPlace(String copy) throws SQLException {
+        try (SqlFixture fixture = new SqlFixture()) {
+            SqlSession session = fixture.session();
+            run(
+                    session,
+                    "CREATE TABLE bids (id INT PRIMARY KEY, price INT) AS VALUES (1, 10), (2, 20), (3, 30)",
+                    "CREATE INDEX ON bids (price)",
+                    "CREATE TABLE ranking (price INT)",
+                    "CREATE ALIAS outbid FOR '" + getClass().getName() + ".outbid'",
+                    "SET AUTOCOMMIT OFF");
+            OTHER.set(fixture.session());
+            run(session, copy.formatted("SELECT price FROM bids WHERE outbid(price) ORDER BY price FOR UPDATE"));
+            check(session, "SELECT price FROM ranking ORDER BY _ROWID_", "20;30;99");
+        }
+    }
+}
