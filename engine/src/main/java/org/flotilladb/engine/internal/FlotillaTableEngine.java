@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal;
 
 import java.util.ArrayList;
 import org.flotilladb.engine.internal.codec.TableParameter;
+import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -24,6 +25,7 @@ public final class FlotillaTableEngine implements TableEngine {
     @Override
     public Table createTable(CreateTableData data) {
         CreateTableRights.restore();
+        CopiedDefinitions.restoreSettings();
         if (!data.temporary || data.globalTemporary) {
             data.session.getUser().checkSchemaOwner(data.schema);
         }

@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.check;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.check.CheckReport.Kind;
 import org.flotilladb.engine.internal.codec.KeyBytes;
@@ -10,8 +11,12 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.h2.constraint.Constraint;
 import org.h2.constraint.ConstraintReferential;
+import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
+import org.h2.table.Column;
+import org.h2.value.Value;
+import org.h2.value.ValueNull;
 
 /**
  * Checks one table: whether all rows can be read, whether their parents exist, and whether the indexes have exactly one
@@ -29,6 +34,10 @@ final class TableCheck {
     TableCheck(CheckedTable checked, CheckReport report) {
         this.checked = checked;
         this.report = report;
+    }
+
+    void run() {
+        report.table();
         for (Constraint constraint : checked.table().getConstraints()) {
             if (constraint instanceof ConstraintReferential reference
                     && reference.getTable() == checked.table()
@@ -36,11 +45,11 @@ final class TableCheck {
                 parents.add(new ParentCheck(checked, reference));
             }
         }
+        differing(checked.indexes()).forEach(index -> new EntryDifferences(checked, index, this::step).find());
     }
 
-    void run() {
-        report.table();
-        List<EntryIndex> indexes = checked.indexes();
+    /** Reads the rows, and returns those of the indexes that do not have exactly their entries. */
+    List<EntryIndex> differing(List<EntryIndex> indexes) {
         List<EntrySum> expected = new ArrayList<>();
         indexes.forEach(index -> expected.add(new EntrySum()));
         KeyCursor rows = checked.scan(checked.table().rowsPrefix());
@@ -56,11 +65,10 @@ final class TableCheck {
             }
         }
         parents.forEach(ParentCheck::checkPending);
-        for (int i = 0; i < indexes.size(); i++) {
-            if (!sum(indexes.get(i)).isSameAs(expected.get(i))) {
-                new EntryDifferences(checked, indexes.get(i), this::step).find();
-            }
-        }
+        return IntStream.range(0, indexes.size())
+                .filter(i -> !sum(indexes.get(i)).isSameAs(expected.get(i)))
+                .mapToObj(indexes::get)
+                .toList();
     }
 
     private void step() {
@@ -95,13 +103,40 @@ final class TableCheck {
                     rows.key(),
                     "The row is stored under the primary key " + number + ".");
         }
+        for (Column column : checked.table().getColumns()) {
+            if (!fits(row.getValue(column.getColumnId()), column)) {
+                checked.found(
+                        Kind.VALUE_OF_OTHER_TYPE,
+                        null,
+                        checked.primaryKey(row),
+                        rows.key(),
+                        "The type " + column.getType().getTraceSQL() + " cannot hold "
+                                + CheckedTable.assignments(row, new Column[] {column})
+                                + ", so the next UPDATE or ALTER TABLE rounds the value. To keep it, drop the indexes"
+                                + " and unique constraints of the column, and then change its type.");
+            }
+        }
         return row;
+    }
+
+    /** Earlier releases have written the values of the type that the mode of their process gave to the column. */
+    private boolean fits(Value value, Column column) {
+        if (value == ValueNull.INSTANCE
+                || value.getValueType() == column.getType().getValueType()) {
+            return true;
+        }
+        try {
+            return checked.session()
+                    .areEqual(value, value.convertForAssignTo(column.getType(), checked.session(), column));
+        } catch (DbException e) {
+            return false;
+        }
     }
 
     private static boolean isNumber(Row row, int column, long number) {
         try {
             return row.getValue(column).getLong() == number;
-        } catch (org.h2.message.DbException e) {
+        } catch (DbException e) {
             // NULL, or another type.
             return false;
         }

@@ -5,6 +5,8 @@ import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.h2.engine.CastDataProvider;
 import org.h2.message.DbException;
 import org.h2.result.SortOrder;
@@ -14,6 +16,7 @@ import org.h2.util.DateTimeUtils;
 import org.h2.util.TimeZoneProvider;
 import org.h2.value.CompareMode;
 import org.h2.value.DataType;
+import org.h2.value.ExtTypeInfoRow;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
 import org.h2.value.ValueArray;
@@ -63,7 +66,14 @@ public final class KeyCodec {
     /** Null without a collation. */
     private final TextOrder order;
 
+    private final int enumOffset;
+
     public KeyCodec(IndexColumn[] columns, CompareMode compareMode) {
+        this(columns, compareMode, () -> 0);
+    }
+
+    /** @param enumOffset what a key adds to the number of an ENUM value; asked only if a column has such values */
+    public KeyCodec(IndexColumn[] columns, CompareMode compareMode, IntSupplier enumOffset) {
         types = new TypeInfo[columns.length];
         descending = new boolean[columns.length];
         nullsLast = new boolean[columns.length];
@@ -74,6 +84,19 @@ public final class KeyCodec {
             nullsLast[i] = (sort & SortOrder.NULLS_LAST) != 0 || ((sort & SortOrder.NULLS_FIRST) == 0 && descending[i]);
         }
         order = TextOrder.of(compareMode);
+        this.enumOffset = Stream.of(types).anyMatch(KeyCodec::hasEnum) ? enumOffset.getAsInt() : 0;
+    }
+
+    private static boolean hasEnum(TypeInfo type) {
+        if (type.getExtTypeInfo() instanceof ExtTypeInfoRow row) {
+            return row.getFields().stream().anyMatch(field -> hasEnum(field.getValue()));
+        }
+        return type.getExtTypeInfo() instanceof TypeInfo element ? hasEnum(element) : type.getValueType() == Value.ENUM;
+    }
+
+    /** Whether the keys have other numbers for ENUM values than this process. */
+    public boolean shiftsEnums() {
+        return enumOffset != 0;
     }
 
     /** Whether keys depend on an order of texts that may differ between processes or versions. */
@@ -103,8 +126,10 @@ public final class KeyCodec {
     public EntryLayout layout(int prefixBytes, int[] positions, int columnCount) {
         List<EntryLayout.Part> parts = new ArrayList<>();
         for (int i = 0; i < columnCount; i++) {
-            parts.add(new EntryLayout.Part(
-                    positions[i], types[i], descending[i], EntryLayout.fidelityOf(types[i], order != null)));
+            EntryLayout.Fidelity fidelity = shiftsEnums() && hasEnum(types[i])
+                    ? EntryLayout.Fidelity.NONE
+                    : EntryLayout.fidelityOf(types[i], order != null);
+            parts.add(new EntryLayout.Part(positions[i], types[i], descending[i], fidelity));
         }
         return EntryLayout.of(prefixBytes, parts);
     }
@@ -181,7 +206,8 @@ public final class KeyCodec {
                 key.addLong(flipped(day));
                 key.addLong(Math.floorMod(nanos, NANOS_PER_DAY));
             }
-            case Value.ENUM -> key.addSigned(value.convertTo(type, provider).getInt());
+            case Value.ENUM ->
+                key.addSigned((long) value.convertTo(type, provider).getInt() + enumOffset);
             case Value.ARRAY ->
                 addElements(
                         key, (TypeInfo) type.getExtTypeInfo(), (ValueArray) value.convertTo(type, provider), provider);

@@ -339,7 +339,9 @@ public final class RowCodec {
                 return ValueUuid.get(high, in.fixed());
             }
             case Value.DATE:
-                return ValueDate.fromDateValue(in.signed());
+                return type.getValueType() == Value.TIMESTAMP
+                        ? ValueTimestamp.fromDateValueAndNanos(in.signed(), 0)
+                        : ValueDate.fromDateValue(in.signed());
             case Value.TIME:
                 return ValueTime.fromNanos(in.signed());
             case Value.TIME_TZ: {
@@ -348,7 +350,11 @@ public final class RowCodec {
             }
             case Value.TIMESTAMP: {
                 long date = in.signed();
-                return ValueTimestamp.fromDateValueAndNanos(date, in.signed());
+                long nanos = in.signed();
+                // In the mode Oracle, earlier releases have mixed these two types in one column.
+                return nanos == 0 && type.getValueType() == Value.DATE
+                        ? ValueDate.fromDateValue(date)
+                        : ValueTimestamp.fromDateValueAndNanos(date, nanos);
             }
             case Value.TIMESTAMP_TZ: {
                 long date = in.signed();

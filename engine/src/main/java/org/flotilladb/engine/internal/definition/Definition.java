@@ -145,6 +145,11 @@ public final class Definition {
         return type == DbObject.TABLE_OR_VIEW && !isForced();
     }
 
+    /** Whether this is a view or a linked table. */
+    public boolean isView() {
+        return type == DbObject.TABLE_OR_VIEW && isForced();
+    }
+
     /** Whether this is an index, a primary key or a unique constraint. */
     boolean isKey() {
         return type == DbObject.INDEX || (type == DbObject.CONSTRAINT && (has("PRIMARY") || has("UNIQUE")));

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.definition.Definition.Name;
+import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the objects of definitions in a database of H2. H2's own loader has a fixed order, and omits what fails. This one
- * repeats the failed definitions until no further one loads, and then tries the other modes. Used by one thread.
+ * repeats the failed definitions until no further one loads, and then tries the other modes. A mode only lends its functions to a
+ * definition, see {@link DefinitionModes}. Used by one thread.
  */
 public final class DefinitionLoader {
     /** The order in which most catalogs load in one round. */
@@ -65,13 +67,9 @@ public final class DefinitionLoader {
     public DefinitionLoader(Database database, Mode likelyMode) {
         this.database = database;
         this.session = database.getSystemSession();
-        // The last two modes give the types NUMERIC and DATE another meaning.
         this.otherModes = Stream.concat(
                         Stream.of(likelyMode),
-                        Stream.of(Mode.ModeEnum.values())
-                                .map(mode -> Mode.getInstance(mode.name()))
-                                .sorted(Comparator.<Mode, Boolean>comparing(mode -> mode.dateIsTimestamp0)
-                                        .thenComparing(mode -> mode.numericIsDecfloat)))
+                        Stream.of(Mode.ModeEnum.values()).map(mode -> Mode.getInstance(mode.name())))
                 .filter(mode -> mode != database.getMode())
                 .distinct()
                 .toList();
@@ -158,14 +156,13 @@ public final class DefinitionLoader {
     /** Returns null, or the error in the mode of the database. */
     private @Nullable String create(Definition definition, List<Mode> modes) {
         Mode own = database.getMode();
-        String error = create(definition);
-        if (error == null) {
-            return null;
-        }
         try {
+            String error = create(definition, own);
+            if (error == null) {
+                return null;
+            }
             for (Mode mode : modes) {
-                database.setMode(mode);
-                if (create(definition) == null) {
+                if (create(definition, mode) == null) {
                     misfits.add(definition.id());
                     return null;
                 }
@@ -176,7 +173,9 @@ public final class DefinitionLoader {
         }
     }
 
-    private @Nullable String create(Definition definition) {
+    private @Nullable String create(Definition definition, Mode mode) {
+        // H2 parses a view again at each use, and a trigger may run SQL of the application when it loads.
+        database.setMode(definition.isForced() ? mode : DefinitionModes.literal(mode));
         // An alias may have the name of a function of another mode.
         boolean overrides = database.isAllowBuiltinAliasOverride();
         database.setAllowBuiltinAliasOverride(

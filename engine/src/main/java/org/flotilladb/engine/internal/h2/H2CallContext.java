@@ -100,6 +100,11 @@ public final class H2CallContext {
         return running != null && running.statement() instanceof AlterTableAlterColumn;
     }
 
+    /** ALTER TABLE for columns, or one of its own statements. */
+    public static boolean altersColumns() {
+        return RunningCommand.any(AlterTableAlterColumn.class::isInstance);
+    }
+
     /** A table is created for the rows of a materialized view. */
     public static boolean createsMaterializedView() {
         return RunningCommand.any(CreateMaterializedView.class::isInstance);

@@ -61,6 +61,10 @@ public final class TemporaryTableCopier {
             }
             Table copy =
                     to.getDatabase().getSchema(table.getSchema().getName()).resolveTableOrView(to, table.getName());
+            for (Column column : table.getColumns()) {
+                // A setting such as MODE may have changed, and with it the meaning of the type's name.
+                copy.getColumn(column.getColumnId()).setType(column.getType());
+            }
             copy.setOnCommitDrop(table.getOnCommitDrop());
             copy.setOnCommitTruncate(table.getOnCommitTruncate());
             copyRows(table, from, copy, to);

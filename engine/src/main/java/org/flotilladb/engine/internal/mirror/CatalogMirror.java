@@ -76,6 +76,7 @@ public final class CatalogMirror extends MirrorContext {
                     mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
             mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());
+            EnumKeys.verify(mirror);
             mirror.textIndexes().verify(reader -> TextEntries.fit(mirror.keeperSession, reader));
             mirror.catalogVersion().checkUnchanged();
             SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode(), owner.orderedValues());
@@ -114,7 +115,14 @@ public final class CatalogMirror extends MirrorContext {
         url.append(";DEFAULT_TABLE_ENGINE=").append(TABLE_ENGINE);
         // The driver closes databases before the JVM exits.
         url.append(";DB_CLOSE_ON_EXIT=FALSE");
-        owner.settings().forEach((key, value) -> append(url, key, value));
+        owner.settings().forEach((key, value) -> {
+            // H2 would take the literal mode of a running ALTER TABLE for another one, and replace it.
+            if (!(complete()
+                    && key.equals("MODE")
+                    && database().getMode().getName().equalsIgnoreCase(value))) {
+                append(url, key, value);
+            }
+        });
         sessionSettings.forEach((key, value) -> {
             if (!owner.settings().containsKey(key)) {
                 append(url, key, value);
@@ -194,6 +202,11 @@ public final class CatalogMirror extends MirrorContext {
     @Override
     public SessionLocal keeper() {
         return keeperSession;
+    }
+
+    @Override
+    public int enumKeyOffset() {
+        return EnumKeys.offset(this);
     }
 
     @Override

@@ -216,6 +216,10 @@ public final class CatalogTable extends KeySpaceTable {
             return;
         }
         change(session, newRow);
+        if (H2CallContext.altersColumns() && catalog.isView(id(newRow))) {
+            // H2 has only compiled the view again. Its new text has the types and values of the mode of this process.
+            return;
+        }
         catalog.checkUpdate(id(newRow), type(newRow), sql(newRow));
         super.updateRow(session, oldRow, newRow);
         if (H2CallContext.analyzes()) {

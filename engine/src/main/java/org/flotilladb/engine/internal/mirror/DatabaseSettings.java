@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
@@ -23,7 +24,7 @@ public record DatabaseSettings(
 
     public static DatabaseSettings of(Database database) {
         return new DatabaseSettings(
-                database.getMode(),
+                DefinitionModes.original(database.getMode()),
                 database.getDefaultNullOrdering(),
                 database.getReferentialIntegrity(),
                 database.getOptimizeReuseResults(),
@@ -33,7 +34,7 @@ public record DatabaseSettings(
     }
 
     public void applyTo(Database database) {
-        if (database.getMode() != mode) {
+        if (database.getMode().getEnum() != mode.getEnum()) {
             database.setMode(mode);
         }
         database.setDefaultNullOrdering(nullOrdering);

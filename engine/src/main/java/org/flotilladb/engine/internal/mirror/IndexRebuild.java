@@ -5,6 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It locks the catalog and fences the tables, as a DDL statement does, so that their rows do not change.
  *   <li>It writes the new entries under a new generation, in small transactions. Processes with the old order still
- *       read the old entries.
+ *       read the old entries. It also {@linkplain IndexRepair repairs} the other indexes that are damaged.
  *   <li>One transaction removes the old entries and records the new order. All processes then load the catalog again.
  * </ol>
  *
@@ -50,13 +52,16 @@ public final class IndexRebuild {
     private final SessionLocal session;
     private final SchemaChange definition;
     private final List<EntryIndex> indexes;
+    private final List<EntryIndex> damaged;
+    private final List<IndexRepair> repairs = new ArrayList<>();
     /** How many rows have the same values as another row, by the id of the unique index. */
     private final Map<Integer, Long> duplicates = new TreeMap<>();
 
     private long generation;
     private long written;
 
-    private IndexRebuild(CatalogMirror mirror, SessionLocal session) {
+    private IndexRebuild(CatalogMirror mirror, SessionLocal session, List<EntryIndex> damaged) {
+        this.damaged = damaged;
         this.mirror = mirror;
         this.session = session;
         this.definition = new SchemaChange(mirror.catalogVersion());
@@ -67,11 +72,13 @@ public final class IndexRebuild {
      * Rebuilds the indexes, and retires the mirror.
      *
      * @param session decodes the rows. Its own transaction is not used
+     * @param damaged the indexes to repair, none of which is among the {@link TextIndexes}
      * @return a summary for the user
      */
-    public static String run(CatalogMirror mirror, SessionLocal session) {
-        IndexRebuild rebuild = new IndexRebuild(mirror, session);
+    public static String run(CatalogMirror mirror, SessionLocal session, List<EntryIndex> damaged) {
+        IndexRebuild rebuild = new IndexRebuild(mirror, session, damaged);
         rebuild.run();
+        rebuild.repairs.forEach(IndexRepair::checkUnique);
         return rebuild.report();
     }
 
@@ -87,7 +94,7 @@ public final class IndexRebuild {
         String name = mirror.owner().name();
         LOG.info("Rebuilding the indexes of {}: this process orders texts in another way", name);
         try {
-            IndexRebuild rebuild = new IndexRebuild(mirror, mirror.keeper());
+            IndexRebuild rebuild = new IndexRebuild(mirror, mirror.keeper(), List.of());
             rebuild.run();
             mirror.sequences().returnAll();
             if (!rebuild.duplicates.isEmpty()) {
@@ -124,6 +131,11 @@ public final class IndexRebuild {
             for (KeySpaceTable table : tables()) {
                 build(change, table);
             }
+            for (EntryIndex index : damaged) {
+                repairs.add(
+                        new IndexRepair(session, index, change, work -> write((KeySpaceTable) index.getTable(), work)));
+            }
+            repairs.forEach(IndexRepair::run);
             dropOlder(change);
             TextOrderRecord rules = mirror.textIndexes().ownRules(generation, duplicates.keySet());
             change.put(CatalogKeys.keyRules(mirror.databaseId()), rules.toBytes());
@@ -154,7 +166,7 @@ public final class IndexRebuild {
     }
 
     private List<KeySpaceTable> tables() {
-        return indexes.stream()
+        return Stream.concat(indexes.stream(), damaged.stream())
                 .map(index -> (KeySpaceTable) index.getTable())
                 .distinct()
                 .toList();
@@ -168,6 +180,9 @@ public final class IndexRebuild {
     private void build(KeyTransaction change, KeySpaceTable table) {
         List<EntryIndex> ofTable =
                 indexes.stream().filter(index -> index.getTable() == table).toList();
+        if (ofTable.isEmpty()) {
+            return;
+        }
         KeyCursor rows = change.scan(table.rowsPrefix(), KeyBytes.after(table.rowsPrefix()), false, 0);
         List<Entry> batch = new ArrayList<>();
         while (rows.next()) {
@@ -183,17 +198,23 @@ public final class IndexRebuild {
         write(table, batch);
     }
 
-    private void write(KeySpaceTable table, List<Entry> batch) {
+    private void write(KeySpaceTable table, Consumer<KeyTransaction> work) {
         session.checkCanceled();
-        Map<Integer, Long> found = new TreeMap<>();
         mirror.transactions().run(own -> {
-            found.clear();
             // Another process may consider this one dead, and drop the generation. Nothing may be written there
             // afterwards.
             definition.checkAnnounced(own);
             own.plans(table.prefix());
-            put(own, batch, found);
+            work.accept(own);
             return 0;
+        });
+    }
+
+    private void write(KeySpaceTable table, List<Entry> batch) {
+        Map<Integer, Long> found = new TreeMap<>();
+        write(table, own -> {
+            found.clear();
+            put(own, batch, found);
         });
         found.forEach((index, count) -> duplicates.merge(index, count, Long::sum));
         written += batch.size();
@@ -258,6 +279,7 @@ public final class IndexRebuild {
                 .append(" with ")
                 .append(Progress.counted(written, "entry", "entries"))
                 .append('.');
+        repairs.forEach(repair -> text.append(" Repaired the index " + repair.name() + "."));
         for (EntryIndex index : indexes) {
             Long count = duplicates.get(index.getId());
             if (count != null) {

@@ -239,7 +239,12 @@ public final class MirrorCatalog {
         return found;
     }
 
-    private boolean isEmpty() {
+    boolean isView(int id) {
+        Definition definition = definitions.get(id);
+        return definition != null && definition.isView();
+    }
+
+    boolean isEmpty() {
         return definitions.all().stream().noneMatch(Definition::isInSchema);
     }
 

@@ -8,6 +8,7 @@ import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
 import org.h2.mode.DefaultNullOrdering;
+import org.h2.util.Utils;
 
 /**
  * The settings with which the first object of a database was defined, as far as definitions can depend on them and H2 does not
@@ -70,6 +71,16 @@ record RecordedSettings(Map<String, String> values) {
         return values.containsKey(MODE) ? Mode.getInstance(values.get(MODE)) : Mode.getRegular();
     }
 
+    boolean hasZeroBasedEnums() {
+        return Utils.parseBoolean(values.get(ZERO_BASED_ENUMS), false, false);
+    }
+
+    RecordedSettings withZeroBasedEnums(boolean isZeroBased) {
+        Map<String, String> changed = new TreeMap<>(values);
+        changed.put(ZERO_BASED_ENUMS, isZeroBased ? "TRUE" : "FALSE");
+        return new RecordedSettings(changed);
+    }
+
     /** Adds the settings that a URL omits. */
     Map<String, String> completing(Map<String, String> url) {
         Map<String, String> all = new TreeMap<>(values);
@@ -80,7 +91,7 @@ record RecordedSettings(Map<String, String> values) {
         return all;
     }
 
-    /** Adds the setting that the keys of index entries depend on. All definitions would load without it. */
+    /** Adds the setting that the numbers in stored expressions depend on. All definitions would load without it. */
     Map<String, String> completingKeyFormat(Map<String, String> url) {
         Map<String, String> all = new TreeMap<>(url);
         all.computeIfAbsent(ZERO_BASED_ENUMS, values::get);

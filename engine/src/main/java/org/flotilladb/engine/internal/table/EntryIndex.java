@@ -67,7 +67,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
             IndexType indexType) {
         super(table, id, name, columns, uniqueColumnCount, indexType);
         this.regionTable = table;
-        this.codec = new KeyCodec(columns, table.getCompareMode());
+        this.codec = new KeyCodec(columns, table.getCompareMode(), table.mirror()::enumKeyOffset);
         this.texts = codec.ordersTexts() ? table.mirror().textIndexes() : null;
         this.generation = texts == null
                 ? 0
@@ -89,8 +89,18 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     /** Returns whether the keys depend on the order of texts. */
-    boolean ordersTexts() {
+    public boolean ordersTexts() {
         return texts != null;
+    }
+
+    /** See {@link KeyCodec#shiftsEnums}. */
+    public boolean shiftsEnums() {
+        return codec.shiftsEnums();
+    }
+
+    /** Returns the key that the entry of a row would have with the numbers of this process for ENUM values. */
+    public byte[] unshiftedKey(SessionLocal session, SearchRow row) {
+        return entryKey(new KeyCodec(indexColumns, table.getCompareMode()), prefix, session, row);
     }
 
     /** Throws if this process orders texts in another way than the entries. */
@@ -111,13 +121,13 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     /** Encodes the first columns of a row, and its number if requested. */
     private byte[] key(SessionLocal session, SearchRow row, int columnCount, boolean number) {
         checkUsable();
-        return key(prefix, session, row, columnCount, number);
+        return key(codec, prefix, session, row, columnCount, number);
     }
 
-    private byte[] key(byte[] start, SessionLocal session, SearchRow row, int columnCount, boolean number) {
+    private byte[] key(KeyCodec encoder, byte[] start, SessionLocal session, SearchRow row, int columnCount, boolean number) {
         KeyBytes key = new KeyBytes(start);
         for (int i = 0; i < columnCount; i++) {
-            codec.add(key, i, row.getValue(columnIds[i]), session, Rounding.EXACT);
+            encoder.add(key, i, row.getValue(columnIds[i]), session, Rounding.EXACT);
         }
         if (number) {
             key.addSigned(row.getKey());
@@ -136,8 +146,12 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
      * order texts.
      */
     public byte[] entryKey(byte[] start, SessionLocal session, SearchRow row) {
+        return entryKey(codec, start, session, row);
+    }
+
+    private byte[] entryKey(KeyCodec encoder, byte[] start, SessionLocal session, SearchRow row) {
         boolean unique = unique(row);
-        return key(start, session, row, unique ? uniqueColumnColumn : columns.length, !unique);
+        return key(encoder, start, session, row, unique ? uniqueColumnColumn : columns.length, !unique);
     }
 
     /** Returns whether a key belongs to the entry of a row. */

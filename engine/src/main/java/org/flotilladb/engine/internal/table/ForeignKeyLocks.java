@@ -181,8 +181,9 @@ public final class ForeignKeyLocks implements InsertChecks.Parents {
 
     private byte[] key(SessionLocal session, KeySpaceTable parent, ConstraintReferential reference, Value[] values) {
         IndexColumn[] referenced = reference.getRefColumns();
-        KeyCodec codec =
-                codecs.computeIfAbsent(reference, r -> new KeyCodec(r.getRefColumns(), parent.getCompareMode()));
+        KeyCodec codec = codecs.computeIfAbsent(
+                reference,
+                r -> new KeyCodec(r.getRefColumns(), parent.getCompareMode(), parent.mirror()::enumKeyOffset));
         KeyBytes key = new KeyBytes(CatalogKeys.references(parent.mirror().databaseId(), parent.physicalId()));
         for (int i = 0; i < referenced.length; i++) {
             key.addNumber(referenced[i].column.getColumnId());

@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
+import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.QueryStreams;
@@ -359,6 +360,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         InsertChecks checks = state(session).checks();
         if (type == Trigger.INSERT && !beforeAction) {
             checks.ends(session, this);
+            CopiedDefinitions.filled(this);
         }
         RunningCommand running = physicalId != 0 && type != Trigger.SELECT ? RunningCommand.of(session) : null;
         if (running != null && !beforeAction) {
@@ -439,6 +441,8 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void removeChildrenAndResources(SessionLocal session) {
+        String name = getName();
+        CopiedDefinitions.restoreSettings();
         if (getId() != 0) {
             fence(session);
             writer.drop(session);
@@ -459,6 +463,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         invalidate();
         if (H2CallContext.copiesTable()) {
             CreateTableRights.raiseForCopy(session);
+            CopiedDefinitions.begin(session, name);
         }
     }
 

@@ -63,6 +63,9 @@ public abstract class MirrorContext implements SessionMirror {
     /** Creates the connection of a table with the sequences of its columns. */
     public abstract RowSequences rowSequences(Table table);
 
+    /** Returns what the keys of an index add to the number that an ENUM value has in this process. */
+    public abstract int enumKeyOffset();
+
     // ---- the catalog ------------------------------------------------------------------------------------------------
 
     public MirrorVersion catalogVersion() {

@@ -1,22 +1,28 @@
-package org.flotilladb.engine.internal.admin;
+package org.flotilladb.engine.internal.check;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
+import org.flotilladb.engine.internal.table.EntryIndex;
+import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 
-/** The SQL function that rebuilds indexes for the Java version of this process. Only for administrators. */
+/** The SQL function that repairs indexes, and rebuilds them for the Java version of this process. Only for administrators. */
 public final class RebuildFunction {
     private RebuildFunction() {}
 
     /**
      * {@code CALL FLOTILLA_REBUILD_INDEXES()}: writes all indexes on texts again, in the order that texts have in this
-     * process. Processes with another order cannot use them afterwards. The change is not a part of the transaction.
+     * process. Processes with another order cannot use them afterwards. Repairs the other indexes if they differ from
+     * their rows. The change is not a part of the transaction.
      *
      * @return how many indexes and entries were written, and which unique indexes have equal values
      */
@@ -32,11 +38,26 @@ public final class RebuildFunction {
                         "25001",
                         0);
             }
-            return IndexRebuild.run(mirror, session);
+            return IndexRebuild.run(mirror, session, mirror.transactions().read(reader -> damaged(session, reader)));
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();
         } catch (DbException e) {
             throw e.getSQLException();
         }
+    }
+
+    /** Compares without a lock, so that the tables with correct indexes stay writable. */
+    private static List<EntryIndex> damaged(SessionLocal session, KeyTransaction reader) {
+        List<EntryIndex> damaged = new ArrayList<>();
+        CheckReport report = new CheckReport();
+        for (KeySpaceTable table : KeySpaceTable.all(session)) {
+            CheckedTable checked = new CheckedTable(session, reader, report, table);
+            List<EntryIndex> indexes = checked.indexes();
+            indexes.removeIf(EntryIndex::ordersTexts);
+            if (!indexes.isEmpty()) {
+                damaged.addAll(new TableCheck(checked, report).differing(indexes));
+            }
+        }
+        return damaged;
     }
 }

@@ -1,0 +1,60 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Set;
+import org.h2.engine.Mode;
+import org.h2.engine.Mode.ModeEnum;
+
+/**
+ * The modes in which H2 reads the text of a definition that it has written itself. In each mode H2 writes the types and values that a
+ * definition has, in the syntax of REGULAR: a DATE of Oracle becomes TIMESTAMP(0). Another mode would translate this text a second time,
+ * and change the keys of indexes. REGULAR alone is not enough, because the text may call the functions of a mode. Stateless.
+ */
+public final class DefinitionModes {
+    private static final Map<ModeEnum, Mode> LITERAL = new EnumMap<>(ModeEnum.class);
+
+    static {
+        for (ModeEnum name : ModeEnum.values()) {
+            Mode mode = copy(Mode.getInstance(name.name()));
+            mode.dateIsTimestamp0 = false;
+            mode.numericIsDecfloat = false;
+            mode.decimalSequences = false;
+            mode.disallowedTypes = Set.of();
+            mode.identityColumnsHaveDefaultOnNull = false;
+            mode.treatEmptyStringsAsNull = false;
+            mode.allowPlusForStringConcat = false;
+            mode.squareBracketQuotedNames = false;
+            mode.charPadding = Mode.CharPadding.ALWAYS;
+            LITERAL.put(name, mode);
+        }
+    }
+
+    private DefinitionModes() {}
+
+    /** Returns a mode with the name and the functions of this one that translates nothing. */
+    public static Mode literal(Mode mode) {
+        return LITERAL.get(mode.getEnum());
+    }
+
+    /** Returns H2's own mode, also for a {@link #literal} one. */
+    public static Mode original(Mode mode) {
+        return Mode.getInstance(mode.getName());
+    }
+
+    private static Mode copy(Mode mode) {
+        try {
+            Constructor<Mode> constructor = Mode.class.getDeclaredConstructor(ModeEnum.class);
+            constructor.setAccessible(true);
+            Mode copy = constructor.newInstance(mode.getEnum());
+            for (Field field : Mode.class.getFields()) {
+                field.set(copy, field.get(mode));
+            }
+            return copy;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("H2's modes have changed: use the version that Flotilla depends on.", e);
+        }
+    }
+}
