@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
@@ -64,6 +65,9 @@ final class OpenDatabases {
         private int users;
         /** Guarded by the lock of the map, so that counters can be read without the lock of the database. */
         private KeySpace keySpace;
+
+        /** The users that have a session. Increases under the lock of the database. */
+        private final AtomicInteger sessions = new AtomicInteger();
 
         private SqlDatabase database;
         private Runnable hideMetrics = () -> {};
@@ -165,6 +169,7 @@ final class OpenDatabases {
             open.users++;
         }
         boolean connected = false;
+        boolean hasSession = false;
         try {
             // Outside the lock, so that the timeouts of several threads do not add up.
             if (keySpace(key) instanceof RegionKeySpace shared && !shared.isOfThisProcess()) {
@@ -188,6 +193,8 @@ final class OpenDatabases {
                     }
                     session = session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
                 }
+                open.sessions.incrementAndGet();
+                hasSession = true;
                 synchronized (OPEN) {
                     keySpace = open.keySpace;
                 }
@@ -210,11 +217,13 @@ final class OpenDatabases {
                     keySpace instanceof RegionKeySpace regions ? regions::health : null,
                     () -> keySpace.isInMemory() && hasOneUser(open),
                     () -> {
+                        open.sessions.decrementAndGet();
                         released(open);
                         onClose.run();
                     });
         } finally {
             if (!connected) {
+                open.sessions.addAndGet(hasSession ? -1 : 0);
                 released(open);
             }
         }
@@ -250,7 +259,7 @@ final class OpenDatabases {
             OpenNodes.check(url);
         }
         try {
-            return session(open.database, url, UrlSettings.of(url.settings(), Scope.SESSION));
+            return sessionWithSettings(open, url);
         } catch (SQLException e) {
             if (!open.database.isReplaced()
                     && (url.kind() != JdbcUrl.Kind.CLUSTER || keySpace(open.key).failure() == null)) {
@@ -259,6 +268,28 @@ final class OpenDatabases {
             close(open);
             return null;
         }
+    }
+
+    /** Opens a further session in which all settings of the URL hold. The caller holds the lock of the database. */
+    private static SqlSession sessionWithSettings(Open open, JdbcUrl url) throws SQLException {
+        Map<String, String> ofDatabase = UrlSettings.of(url.settings(), Scope.DATABASE);
+        Map<String, String> ofSession = UrlSettings.of(url.settings(), Scope.SESSION);
+        // The login comes first, so that a wrong password neither learns nor changes a setting.
+        SqlSession session = session(open.database, url, ofSession);
+        String conflict = open.database.conflictWith(ofDatabase);
+        if (conflict == null) {
+            return session;
+        }
+        session.close();
+        if (open.sessions.get() > 0) {
+            throw UrlSettings.error("The URL has " + conflict + ". The setting holds for all connections of a process:"
+                    + " give all URLs the same value, or close the other connections first.");
+        }
+        SqlDatabase next = SqlDatabases.open(keySpace(open.key), open.database.name(), ofDatabase);
+        open.database.close();
+        open.database = next;
+        next.keepStatistics();
+        return session(next, url, ofSession);
     }
 
     /** Makes sure that the databases are closed when the process ends. Throws if that has happened. */

@@ -26,6 +26,13 @@ public interface SqlDatabase extends AutoCloseable {
 
     String name();
 
+    /**
+     * Describes a setting of a further URL that does not hold in this open database, or returns null. Called after a session was opened.
+     *
+     * @param settings the settings of the URL that hold for a whole database, with keys in upper case
+     */
+    String conflictWith(Map<String, String> settings);
+
     /** Whether a session has found that the database was dropped, or replaced by a restore. It must then be closed and opened again. */
     boolean isReplaced();
 

@@ -208,6 +208,36 @@ class OpenDatabasesTest {
         assertEquals("08001", refused(url + ";NODES=0").getSQLState());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "MODE, REGULAR, MySQL",
+        "CASE_INSENSITIVE_IDENTIFIERS, FALSE, TRUE",
+        "DATABASE_TO_UPPER, TRUE, FALSE",
+        "DATABASE_TO_LOWER, FALSE, TRUE",
+        "DEFAULT_NULL_ORDERING, LOW, HIGH",
+        "IGNORECASE, FALSE, TRUE",
+        "COLLATION, OFF, ENGLISH",
+        "ZERO_BASED_ENUMS, FALSE, TRUE",
+        "DEFAULT_ESCAPE, , !",
+        "OPTIMIZE_REUSE_RESULTS, TRUE, FALSE"
+    })
+    void secondUrlCannotChangeSettingOfOpenDatabase(String key, String usual, String other) throws SQLException {
+        String url = "jdbc:flotilla:mem:second";
+        try (Connection first = DriverManager.getConnection(url)) {
+            assertEquals("1", value(usual == null ? url : url + ";" + key + "=" + usual, "SELECT 1"));
+            String message = refused(url + ";" + key + "=" + other).getMessage();
+            assertTrue(
+                    message.matches("(?i)The URL has " + key + "=" + other + ", but .* with " + key + "=.*"), message);
+        }
+    }
+
+    @Test
+    void urlChangesSettingOfDatabaseWithoutConnections() throws SQLException {
+        String url = "jdbc:flotilla:mem:unused";
+        assertEquals("1", value(url + ";DB_CLOSE_DELAY=-1;INIT=CREATE TABLE t AS SELECT 1 AS id", "TABLE t"));
+        assertEquals("TRUE", value(url + ";MODE=Oracle;DB_CLOSE_DELAY=0", "SELECT '' IS NULL FROM t"));
+    }
+
     /** Each setting of H2 that Flotilla passes on is accepted. */
     @ParameterizedTest
     @CsvSource(

@@ -209,6 +209,12 @@ public final class FlotillaDatabase implements SqlDatabase {
         return settings;
     }
 
+    @Override
+    public String conflictWith(Map<String, String> url) {
+        CatalogMirror known = mirror;
+        return known == null ? null : OpenSettings.conflict(url, settings, known.database());
+    }
+
     RecordedSettings recordedSettings() {
         return recordedSettings;
     }
