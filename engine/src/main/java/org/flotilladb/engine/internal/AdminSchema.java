@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.admin.AdminFunctions;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.ClusterTables;
@@ -15,6 +16,7 @@ import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.flotilladb.engine.internal.check.RebuildFunction;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
@@ -166,8 +168,12 @@ final class AdminSchema extends Schema {
         return List.of();
     }
 
+    /** Called by SCRIPT. It has no other place for a warning, which then also reaches the reader of its file. */
     @Override
     public String getCreateSQL() {
-        return null;
+        String warnings = CatalogMirror.of(database.getSystemSession()).catalog().missingClasses().stream()
+                .map(missing -> "-- Warning: " + missing.message().replaceAll("\\R", " "))
+                .collect(Collectors.joining("\n"));
+        return warnings.isEmpty() ? null : warnings;
     }
 }

@@ -5,12 +5,18 @@ import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.backup.BackupRestore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,7 +27,7 @@ class UnloadedDefinitionsTest {
     private static final String PRESENT = "java.lang.Math";
     private static final String MISSING = "missing.Type";
     private static final String FINDINGS =
-            "SELECT DISTINCT FINDING, TABLE_NAME FROM FLOTILLA_CHECK() WHERE DAMAGE IS NOT NULL";
+            "SELECT DISTINCT FINDING, TABLE_NAME FROM FLOTILLA_CHECK() WHERE FINDING NOT IN ('SUMMARY', 'CLASS_MISSING')";
 
     private final SqlFixture fixture = new SqlFixture();
     private final StoredCatalog catalog = new StoredCatalog(fixture);
@@ -224,6 +230,49 @@ class UnloadedDefinitionsTest {
         SqlSession tool = fixture.session();
         assertExplained(tool, MISSING, "INSERT INTO parent VALUES 3");
         run(tool, "DROP TRIGGER g", "INSERT INTO parent VALUES 3");
+    }
+
+    @Test
+    void checkBackupRestoreAndScriptNameMissingClasses(@TempDir Path directory) throws Exception {
+        run(
+                application,
+                "CREATE FORCE TRIGGER g BEFORE INSERT ON parent FOR EACH ROW CALL 'shop.Audit'",
+                "CREATE FORCE ALIAS price FOR 'shop.Pr\u00e9is.of(java.lang.String)'",
+                "CREATE FORCE AGGREGATE total FOR 'shop.Total'");
+        check(
+                application,
+                "SELECT FINDING, DAMAGE, TABLE_NAME FROM FLOTILLA_CHECK('PARENT')",
+                "CLASS_MISSING,FALSE,PUBLIC.PARENT;SUMMARY,null,null");
+        Path file = directory.resolve("all.backup");
+        Path script = directory.resolve("all.sql");
+        for (String text : List.of(
+                query(application, "SELECT MESSAGE FROM FLOTILLA_CHECK()"),
+                query(application, "CALL FLOTILLA_BACKUP('" + file + "')"),
+                query(application, "SCRIPT TO '" + script + "'"),
+                restoreNotes(file))) {
+            assertTrue(text.contains("trigger PUBLIC.G of PUBLIC.PARENT needs the class shop.Audit,"), text);
+            assertTrue(text.contains("alias PUBLIC.PRICE needs the class shop.Pr\u00e9is,"), text);
+            assertTrue(text.contains("aggregate PUBLIC.TOTAL needs the class shop.Total,"), text);
+            assertFalse(text.contains("alias PUBLIC.F "), text);
+        }
+        run(application, "DROP ALL OBJECTS", "RUNSCRIPT FROM '" + script + "'");
+        check(application, "SELECT COUNT(*) FROM FLOTILLA_CHECK() WHERE FINDING = 'CLASS_MISSING'", "3");
+    }
+
+    private String restoreNotes(Path file) throws IOException, SQLException {
+        StringBuilder notes = new StringBuilder();
+        BackupListener listener = new BackupListener() {
+            @Override
+            public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {}
+
+            @Override
+            public void note(String message) {
+                notes.append(message);
+            }
+        };
+        BackupRestore.verify(file, listener)
+                .restore(new RestoreTarget(fixture.cluster.process(), "copy", "SA", "secret", false), 1, listener);
+        return notes.toString();
     }
 
     @Test

@@ -78,6 +78,7 @@ public final class BackupRestore implements VerifiedBackup {
             return null;
         });
         values.notes().forEach(listener::note);
+        catalog.missingClasses().forEach(missing -> listener.note(missing.message()));
     }
 
     private void checkAdministrator(RestoreTarget target) {

@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.backup;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.CatalogRow;
+import org.flotilladb.engine.internal.definition.Definition;
+import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.h2.StoredUser;
 import org.h2.engine.DbObject;
 import org.h2.security.SHA256;
@@ -11,6 +13,7 @@ import org.h2.security.SHA256;
 final class CatalogSummary {
 
     private final List<StoredUser> administrators = new ArrayList<>();
+    private final List<MissingClass> missingClasses = new ArrayList<>();
     private long users;
     private long objects;
 
@@ -25,7 +28,12 @@ final class CatalogSummary {
             }
         } else if (row.type() != DbObject.SETTING) {
             objects++;
+            missingClasses.addAll(MissingClass.among(List.of(new Definition(0, row.type(), row.sql()))));
         }
+    }
+
+    List<MissingClass> missingClasses() {
+        return missingClasses;
     }
 
     /** Whether the catalog has only what the first connection creates. */

@@ -80,7 +80,9 @@ public final class SessionBackups implements DatabaseBackups {
     private static BackupJob job(SessionLocal local, BackupListener listener) throws SQLException {
         try {
             local.getUser().checkAdmin();
-            FlotillaDatabase database = CatalogMirror.of(local).owner();
+            CatalogMirror mirror = CatalogMirror.of(local);
+            mirror.catalog().missingClasses().forEach(missing -> listener.note(missing.message()));
+            FlotillaDatabase database = mirror.owner();
             return new BackupJob(
                     new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()),
                     estimateKeys(local),

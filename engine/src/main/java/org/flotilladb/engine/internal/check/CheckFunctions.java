@@ -7,11 +7,13 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.MirrorCatalog;
@@ -86,6 +88,12 @@ public final class CheckFunctions {
             if (only == null || only.qualifiedName().equals(problem.table())) {
                 report.add(
                         new Finding(CheckReport.Kind.DEFINITION, problem.table(), null, null, null, problem.message()));
+            }
+        }
+        for (MissingClass missing : mirror.catalog().missingClasses()) {
+            String table = Objects.toString(missing.definition().owner(), null);
+            if (only == null || only.qualifiedName().equals(table)) {
+                report.add(new Finding(CheckReport.Kind.CLASS_MISSING, table, null, null, null, missing.message()));
             }
         }
         OrphanedKeyCheck leftOvers = new OrphanedKeyCheck(session, report);

@@ -34,6 +34,8 @@ final class CheckReport {
         VALUE_TWICE(true),
         /** A row whose foreign key refers to a missing parent. */
         PARENT_MISSING(true),
+        /** A trigger, alias or aggregate whose Java class this process lacks. */
+        CLASS_MISSING(false),
         /** A value that its column cannot hold. An UPDATE of the row would round it. */
         VALUE_OF_OTHER_TYPE(false),
         /** An orphaned lock. The next transaction that reads or writes its key removes it. */

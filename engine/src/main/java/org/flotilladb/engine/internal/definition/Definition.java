@@ -206,6 +206,20 @@ public final class Definition {
         return columns;
     }
 
+    /** Returns the Java class that a trigger, alias or aggregate names, or null. H2 writes it last, as the only text. */
+    @Nullable
+    String className() {
+        boolean runsJava = type == DbObject.TRIGGER || type == DbObject.FUNCTION_ALIAS || type == DbObject.AGGREGATE;
+        if (!runsJava || has("AS") || !sql.endsWith("'")) {
+            return null;
+        }
+        String text = sql.substring(sql.lastIndexOf('\'', sql.length() - 2) + 1, sql.length() - 1);
+        text = has("&") ? StringUtils.decodeUnicodeStringSQL(text, '\\') : text;
+        // An alias continues with its method, and perhaps the types of the parameters.
+        int method = text.lastIndexOf('.', text.contains("(") ? text.indexOf('(') : text.length());
+        return type == DbObject.FUNCTION_ALIAS && method > 0 ? text.substring(0, method) : text;
+    }
+
     /** Returns the parameter of a table's engine, or null. */
     public @Nullable String tableParameter() {
         Name parameter = isTable() ? nameAfter("WITH") : null;

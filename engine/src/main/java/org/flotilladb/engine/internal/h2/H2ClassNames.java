@@ -49,6 +49,21 @@ public final class H2ClassNames {
         H2Fields.SOURCE_COMPILER.set(database, new TranslatingCompiler());
     }
 
+    /** Returns whether H2 would find a class. Does not initialize it. */
+    public static boolean isPresent(String className) {
+        for (ClassLoader loader : new ClassLoader[] {
+            Database.class.getClassLoader(), Thread.currentThread().getContextClassLoader()
+        }) {
+            try {
+                Class.forName(ownName(className), false, loader);
+                return true;
+            } catch (ClassNotFoundException | LinkageError e) {
+                // The next loader may have it.
+            }
+        }
+        return false;
+    }
+
     private static final class TranslatingCompiler extends SourceCompiler {
         @Override
         public void setSource(String className, String source) {

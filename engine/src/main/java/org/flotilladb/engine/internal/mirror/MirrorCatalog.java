@@ -19,6 +19,7 @@ import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.DefinitionLoader;
 import org.flotilladb.engine.internal.definition.DefinitionSet;
 import org.flotilladb.engine.internal.definition.DuplicateNames;
+import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
@@ -94,6 +95,11 @@ public final class MirrorCatalog {
             }
         }
         return problems;
+    }
+
+    /** Called within a statement, so that no DDL statement changes the definitions. */
+    public List<MissingClass> missingClasses() {
+        return MissingClass.among(definitions.all());
     }
 
     /** Returns the prefixes of the keys of the tables that have not loaded. */
