@@ -31,7 +31,7 @@ final class RemoteCalls {
     /** A larger LOB follows its statement in parts. */
     private static final int MAX_INLINE_LOB_BYTES = 1 << 20;
 
-    /** Of a row of parameters. A row of a table has at most half of this. */
+    /** Of a statement with the parameters that it contains. LOBs, texts and binary strings that do not fit follow it in parts. */
     private static final int MAX_PARAMETER_BYTES = 32 << 20;
 
     /** The items of a larger batch run one by one. */

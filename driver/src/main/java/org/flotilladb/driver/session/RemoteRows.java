@@ -9,8 +9,10 @@ import org.flotilladb.engine.factory.WireValues.WireColumn;
 import org.h2.engine.Session;
 import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
+import org.h2.value.DataType;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
+import org.h2.value.ValueLob;
 import org.jspecify.annotations.Nullable;
 
 /** A result whose pages have all arrived. It decodes a row when the application reaches it. Used by one thread at a time. */
@@ -52,6 +54,14 @@ final class RemoteRows implements ResultInterface {
             throw DbException.convertIOException(e, "the temporary file of a large result");
         }
         row = page.next();
+        for (int i = 0; i < row.length; i++) {
+            int type = columns.get(i).type().getValueType();
+            if (row[i] instanceof ValueLob
+                    && (DataType.isCharacterStringType(type) || DataType.isBinaryStringType(type))) {
+                // A text or binary string that did not fit its page has arrived as a LOB.
+                row[i] = row[i].convertTo(type);
+            }
+        }
         rowId++;
         return true;
     }

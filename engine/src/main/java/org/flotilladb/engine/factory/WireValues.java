@@ -7,18 +7,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
+import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.lob.SpooledLob;
 import org.h2.engine.CastDataProvider;
 import org.h2.engine.Session;
 import org.h2.result.ResultInterface;
+import org.h2.value.DataType;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
+import org.h2.value.ValueBlob;
+import org.h2.value.ValueClob;
 import org.h2.value.ValueLob;
 import org.h2.value.ValueRow;
 import org.h2.value.ValueToObjectConverter;
@@ -113,13 +118,24 @@ public final class WireValues {
 
     /** Collects rows. Used by one thread. */
     public static final class PageWriter {
+        /** A message has 32 MiB. Above this size a page only refers to further LOBs, texts and binary strings. */
+        private static final int FULL_BYTES = 31 << 20;
+
+        /** A reference would not be much shorter. */
+        private static final int SHORT_BYTES = 64;
+
+        private static final int MAX_KEPT_HEAP_BYTES = 1 << 20;
+
         private final TypedValues.LobWriter lobs;
         private RowWriter out = new RowWriter();
 
-        /** @param numbers keeps a LOB above the limit, and returns the number by which the receiver asks for its bytes */
+        /** @param numbers keeps a LOB above the limit or beyond a full page, and returns the number by which the receiver asks for its bytes */
         public PageWriter(long maxLobBytes, ToLongFunction<ValueLob> numbers) {
-            this.lobs = new TypedValues.LobWriter(maxLobBytes, (row, lob) -> {
-                row.number(numbers.applyAsLong(lob));
+            Predicate<ValueLob> fits = lob -> lob.octetLength() <= maxLobBytes && hasRoom(lob.octetLength());
+            this.lobs = new TypedValues.LobWriter(fits, (row, lob) -> {
+                // The sender of a large result would otherwise keep all these values on its heap.
+                boolean spools = lob.octetLength() <= maxLobBytes && !LobStorage.isOutside(lob);
+                row.number(numbers.applyAsLong(spools ? copy(lob, MAX_KEPT_HEAP_BYTES) : lob));
                 row.number(lob.octetLength());
                 row.number(lob.getValueType() == Value.CLOB ? lob.charLength() + 1 : 0);
             });
@@ -129,9 +145,25 @@ public final class WireValues {
         public PageWriter add(Value[] row, int count) {
             out.number(count);
             for (int i = 0; i < count; i++) {
-                TypedValues.write(out, row[i], lobs);
+                TypedValues.write(out, row[i] == null ? null : asLobIfFull(row[i]), lobs);
             }
             return this;
+        }
+
+        private boolean hasRoom(long sizeBytes) {
+            return sizeBytes <= SHORT_BYTES || out.size() + sizeBytes <= FULL_BYTES;
+        }
+
+        /** The receiver converts such a LOB to the type of its column. */
+        private Value asLobIfFull(Value value) {
+            boolean isText = DataType.isCharacterStringType(value.getValueType());
+            if (value instanceof ValueLob
+                    || !(isText || DataType.isBinaryStringType(value.getValueType()))
+                    || hasRoom(TypedValues.maxSizeBytes(value))) {
+                return value;
+            }
+            byte[] bytes = value.getBytesNoCopy();
+            return hasRoom(bytes.length) ? value : isText ? ValueClob.createSmall(bytes) : ValueBlob.createSmall(bytes);
         }
 
         public int sizeBytes() {
@@ -143,6 +175,16 @@ public final class WireValues {
             byte[] page = out.toBytes();
             out = new RowWriter();
             return page;
+        }
+    }
+
+    private static ValueLob copy(ValueLob lob, int maxMemoryBytes) {
+        try {
+            return lob.getValueType() == Value.CLOB
+                    ? SpooledLob.clob(lob.getReader(), -1, maxMemoryBytes)
+                    : SpooledLob.blob(lob.getInputStream(), -1, maxMemoryBytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -166,18 +208,8 @@ public final class WireValues {
             this.lobs = row -> {
                 long number = row.number();
                 ValueLob lob = SpooledLob.ofSource(() -> source.open(number), row.number(), row.number() - 1);
-                return copiesLobs ? copy(lob) : lob;
+                return copiesLobs ? copy(lob, 0) : lob;
             };
-        }
-
-        private static Value copy(ValueLob lob) {
-            try {
-                return lob.getValueType() == Value.CLOB
-                        ? SpooledLob.clob(lob.getReader(), -1, 0)
-                        : SpooledLob.blob(lob.getInputStream(), -1, 0);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
         }
 
         public boolean hasNext() {

@@ -13,13 +13,13 @@ import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.internal.table.RowLimits;
 import org.flotilladb.engine.internal.table.RowLobs;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -142,7 +142,7 @@ final class RowCopier {
     /** Collects the unique entries of a row, and passes on the keys of the others. */
     private void forEachEntry(Row row, List<UniqueEntry> unique, Consumer<byte[]> others) {
         for (EntryIndex index : plan.newIndexes()) {
-            byte[] key = index.entryKey(session, row);
+            byte[] key = RowLimits.checkedKey(index, index.entryKey(session, row));
             if (index.unique(row)) {
                 unique.add(new UniqueEntry(index, key, row));
             } else {
@@ -163,7 +163,7 @@ final class RowCopier {
                 // The batch may be written again, and must then refer to the original LOBs.
                 Row stored = Row.get(row.getValueList().clone(), 0, row.getKey());
                 targetLobs.insertCopy(lobs, transaction, stored, checkCanceled);
-                transaction.put(target.rowKey(row.getKey()), RowCodec.encode(stored.getValueList()));
+                transaction.put(target.rowKey(row.getKey()), RowLimits.encode(target, stored));
             }
             forEachEntry(row, unique, key -> entries.accept(key, EntryIndex.entryValue(row)));
         }

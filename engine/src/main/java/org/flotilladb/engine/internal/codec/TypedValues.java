@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.h2.engine.CastDataProvider;
 import org.h2.value.ExtTypeInfo;
 import org.h2.value.ExtTypeInfoEnum;
@@ -34,12 +35,20 @@ public final class TypedValues {
     /** The larger ones of the bytes for a type are references to stored LOBs, which would bypass all rights. */
     private static final int STORED = 0x80;
 
+    /** The type and the length of a value, and all bytes of a value that H2 keeps only once and does not count. */
+    private static final int TYPE_BYTES = 16;
+
     private static final int MAX_DEPTH = 100;
 
     private TypedValues() {}
 
     /** Encodes the LOBs that a row only refers to. */
-    public record LobWriter(long maxInlineBytes, BiConsumer<RowWriter, ValueLob> reference) {}
+    public record LobWriter(Predicate<ValueLob> fits, BiConsumer<RowWriter, ValueLob> reference) {}
+
+    /** Returns an upper bound for the size of an encoded value that is no LOB. H2 counts two bytes for a character, UTF-8 up to three. */
+    public static long maxSizeBytes(Value value) {
+        return TYPE_BYTES + value.getMemory() * 3L / 2;
+    }
 
     public static void writeText(RowWriter out, String text) {
         write(out, text == null ? null : ValueVarchar.get(text), null);
@@ -61,7 +70,7 @@ public final class TypedValues {
             for (Value element : collection.getList()) {
                 write(out, element, lobs);
             }
-        } else if (value instanceof ValueLob lob && lobs != null && lob.octetLength() > lobs.maxInlineBytes) {
+        } else if (value instanceof ValueLob lob && lobs != null && !lobs.fits.test(lob)) {
             out.write(OF_CALLER);
             lobs.reference.accept(out, lob);
         } else {

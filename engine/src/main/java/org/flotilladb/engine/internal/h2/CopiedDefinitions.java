@@ -64,6 +64,17 @@ public final class CopiedDefinitions {
         }
     }
 
+    /** Returns the name that the user knows for a table or an index, which may belong to a copy. */
+    public static String originalName(String name) {
+        CopiedDefinitions copy = RUNNING.get();
+        if (copy == null || !name.startsWith(copy.copyName)) {
+            return name;
+        }
+        return name.equals(copy.copyName)
+                ? name.substring(0, name.lastIndexOf("_COPY_"))
+                : name.substring(copy.copyName.length() + 1);
+    }
+
     private void switchOff() {
         apply(DefinitionModes.literal(mode), false, false, null);
     }

@@ -124,7 +124,8 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         return key(codec, prefix, session, row, columnCount, number);
     }
 
-    private byte[] key(KeyCodec encoder, byte[] start, SessionLocal session, SearchRow row, int columnCount, boolean number) {
+    private byte[] key(
+            KeyCodec encoder, byte[] start, SessionLocal session, SearchRow row, int columnCount, boolean number) {
         KeyBytes key = new KeyBytes(start);
         for (int i = 0; i < columnCount; i++) {
             encoder.add(key, i, row.getValue(columnIds[i]), session, Rounding.EXACT);
@@ -208,12 +209,12 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         KeyTransaction transaction = regionTable.transaction(session);
         byte[] value = entryValue(row);
         if (!unique(row)) {
-            byte[] key = key(session, row, columns.length, true);
+            byte[] key = RowLimits.checkedKey(this, key(session, row, columns.length, true));
             regionTable.state(session).locks().overwrite(transaction, key);
             transaction.put(key, value);
             return;
         }
-        byte[] key = key(session, row, uniqueColumnColumn, false);
+        byte[] key = RowLimits.checkedKey(this, key(session, row, uniqueColumnColumn, false));
         SessionState state = regionTable.state(session);
         boolean duplicates = hasDuplicates();
         if (duplicates || !state.checks().postpones(session, regionTable, this, row, transaction, key)) {

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
@@ -102,7 +101,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         if (numbered) {
             // No other row has this number, so no read is necessary. The commit fails if the key exists nevertheless.
             regionTable.lobs().insert(session, row);
-            transaction.insert(key, RowCodec.encode(row.getValueList()));
+            transaction.insert(key, RowLimits.encode(regionTable, row));
             return;
         }
         if (!regionTable.state(session).checks().postpones(session, regionTable, this, row, transaction, key)) {
@@ -113,7 +112,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             }
         }
         regionTable.lobs().insert(session, row);
-        transaction.insert(key, RowCodec.encode(row.getValueList()));
+        transaction.insert(key, RowLimits.encode(regionTable, row));
     }
 
     /** Returns the error for a row whose number exists. */
@@ -150,7 +149,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         regionTable.lobs().update(session, oldRow, newRow);
         regionTable
                 .transaction(session)
-                .put(regionTable.rowKey(oldRow.getKey()), RowCodec.encode(newRow.getValueList()));
+                .put(regionTable.rowKey(oldRow.getKey()), RowLimits.encode(regionTable, newRow));
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.codec.DataTypes;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.StoredRow;
+import org.flotilladb.engine.internal.codec.TypedValues;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.internal.lob.StoredLob;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -17,10 +18,12 @@ import org.h2.value.Value;
 import org.h2.value.ValueLob;
 
 /**
- * Stores the LOBs of a table's rows. A row contains up to {@link RowCodec#MAX_LOB_BYTES} of its LOBs, and refers to the
- * others. Each of those belongs to one row: a copy of the row gets copies of its LOBs. Safe for many threads.
+ * Stores the LOBs of a table's rows. A row contains up to {@link RowCodec#MAX_LOB_BYTES} of its LOBs, or less if its other values
+ * need the space, and refers to the others. Each of those belongs to one row: a copy of the row gets copies of its LOBs. Safe for many threads.
  */
 public final class RowLobs {
+    private static final int REFERENCE_BYTES = 48;
+
     private final TableRows table;
     private final LobStorage storage;
     private volatile int[] columns;
@@ -80,7 +83,7 @@ public final class RowLobs {
 
     /** @param write stores a LOB outside the row, and returns the reference */
     private void store(Row oldRow, Row row, Function<ValueLob, Value> write) {
-        long heldBytes = 0;
+        long roomBytes = roomBytes(row);
         for (int column : columns()) {
             if (!(row.getValue(column) instanceof ValueLob value)) {
                 continue;
@@ -90,13 +93,22 @@ public final class RowLobs {
                 continue;
             }
             long sizeBytes = value.octetLength();
-            if (heldBytes + sizeBytes <= RowCodec.MAX_LOB_BYTES) {
-                heldBytes += sizeBytes;
+            if (sizeBytes <= roomBytes) {
+                roomBytes -= sizeBytes;
                 row.setValue(column, RowCodec.inline(value));
             } else {
                 row.setValue(column, write.apply(value));
             }
         }
+    }
+
+    /** Returns how many bytes of LOBs the row can contain. */
+    private static long roomBytes(Row row) {
+        long roomBytes = RowLimits.MAX_ROW_BYTES;
+        for (Value value : row.getValueList()) {
+            roomBytes -= value == null || value instanceof ValueLob ? REFERENCE_BYTES : TypedValues.maxSizeBytes(value);
+        }
+        return Math.max(0, Math.min(roomBytes, RowCodec.MAX_LOB_BYTES));
     }
 
     /** Called before a row is deleted. */

@@ -35,8 +35,14 @@ final class CommitBatcher {
     /** For fewer keys, the locks that a bulk commit saves are not worth a transaction without heartbeats. */
     private static final int MIN_BULK_KEYS = 256;
 
+    /** Each lock contains the primary. Up to this size, that adds little to a request's entry in the log. */
+    private static final int SHORT_PRIMARY_BYTES = 256;
+
     private final RegionClient client;
     private final WriteBuffer buffer;
+    /** What each key adds to the size of a part, besides itself and its value. */
+    private final int lockBytes;
+
     private final List<Mutation> whole;
     /** The part of {@link #whole} about which requests are sent. */
     private volatile List<Mutation> selected;
@@ -46,6 +52,8 @@ final class CommitBatcher {
     CommitBatcher(RegionClient client, WriteBuffer buffer) {
         this.client = client;
         this.buffer = buffer;
+        int primaryBytes = Prewriter.choosePrimary(buffer).size();
+        this.lockBytes = primaryBytes > SHORT_PRIMARY_BYTES ? primaryBytes : 0;
         Parts parts = new Parts(buffer.mutations(true), null, MAX_REQUEST_KEYS, MAX_REQUEST_BYTES);
         List<Mutation> first = parts.next();
         this.whole = parts.hasNext() ? null : first;
@@ -77,7 +85,7 @@ final class CommitBatcher {
             primary = WriteBuffer.writes(key.getKind()) ? key.getKey() : primary;
             leftBytes -= sizeBytes(key);
         }
-        return primary;
+        return primary != null && primary.size() > Math.max(SHORT_PRIMARY_BYTES, lockBytes) ? null : primary;
     }
 
     long wholeBytes() {
@@ -173,7 +181,7 @@ final class CommitBatcher {
     }
 
     /** Divides keys into parts of limited size. A part has at least one key of any size. */
-    private static final class Parts implements Iterator<List<Mutation>> {
+    private final class Parts implements Iterator<List<Mutation>> {
         private final Iterator<Mutation> keys;
         private final ByteString last;
         private final int maxKeys;
@@ -207,7 +215,7 @@ final class CommitBatcher {
             List<Mutation> part = new ArrayList<>();
             long bytes = 0;
             while (next != null && part.size() < maxKeys) {
-                bytes += sizeBytes(next);
+                bytes += sizeBytes(next) + lockBytes;
                 if (!part.isEmpty() && bytes > maxBytes) {
                     break;
                 }

@@ -68,16 +68,16 @@ final class Prewriter {
         this.client = client;
         this.resolver = resolver;
         this.transaction = transaction;
-        this.primary = bulkPrimary != null ? bulkPrimary : choosePrimary();
+        this.primary = bulkPrimary != null ? bulkPrimary : choosePrimary(transaction.buffer());
         this.isLarge = transaction.buffer().isLarge();
         this.deadlineNs = client.router().deadlineNs();
         this.locksUntilNs = client.nowNs() + lockWaitMs * 1_000_000L;
     }
 
     /** The first written key, otherwise the first locked key. */
-    private ByteString choosePrimary() {
+    static ByteString choosePrimary(WriteBuffer buffer) {
         ByteString locked = null;
-        Iterator<Mutation> keys = transaction.buffer().mutations(false);
+        Iterator<Mutation> keys = buffer.mutations(false);
         while (keys.hasNext()) {
             Mutation mutation = keys.next();
             if (WriteBuffer.writes(mutation.getKind())) {
@@ -87,9 +87,7 @@ final class Prewriter {
                 locked = mutation.getKey();
             }
         }
-        return locked != null
-                ? locked
-                : transaction.buffer().mutations(false).next().getKey();
+        return locked != null ? locked : buffer.mutations(false).next().getKey();
     }
 
     ByteString primary() {

@@ -46,7 +46,10 @@ public final class PendingProposals implements CommandLog {
         }
     }
 
-    static final long MAX_ENTRY_BYTES = 16L << 20;
+    /** Holds the largest row of SQL, 16 MiB, with a lock whose primary is the largest index entry, 8 MiB. */
+    static final long MAX_ENTRY_BYTES = 25L << 20;
+
+    private static final long MAX_UNLOGGED_BYTES = 8L << 20;
     private static final int MAX_WRITE_OVERHEAD_BYTES = 32;
 
     private final ReplicaState replica;
@@ -106,7 +109,7 @@ public final class PendingProposals implements CommandLog {
         for (KeyWrite write : writes) {
             bytes += write.getKey().size() + write.getValue().size() + MAX_WRITE_OVERHEAD_BYTES;
         }
-        return bytes < MAX_ENTRY_BYTES / 2;
+        return bytes < MAX_UNLOGGED_BYTES;
     }
 
     /**
