@@ -1,0 +1,74 @@
+package org.flotilladb.sqltests.comparison;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.flotilladb.testkit.network.ReservedPorts;
+
+/** Where the session of the application runs. In a cluster, its neighbor has another client and mirror, like another process. */
+enum ComparedPlace {
+    MEMORY,
+    FILE,
+    CLIENT,
+    SESSION_AT_NODE,
+    REPLICA;
+
+    /** @param database has no other use */
+    String url(Nodes nodes, String database) {
+        return switch (this) {
+            case MEMORY -> "jdbc:flotilla:mem:" + database;
+            case FILE -> "jdbc:flotilla:file:" + nodes.folder.resolve(database);
+            case CLIENT -> "jdbc:flotilla://" + nodes.addresses.get(0) + "/" + database + ";SQL_AT=CLIENT";
+            case SESSION_AT_NODE -> "jdbc:flotilla://" + nodes.addresses.get(0) + "/" + database + ";SQL_AT=NODE";
+            case REPLICA ->
+                nodes.url(Math.floorMod(database.hashCode(), nodes.addresses.size())) + ";DATABASE=" + database;
+        };
+    }
+
+    String urlOfNeighbor(Nodes nodes, String database) {
+        return this == MEMORY || this == FILE
+                ? url(nodes, database)
+                : CLIENT.url(nodes, database).replace("127.0.0.1", "localhost");
+    }
+
+    /** Three nodes in this process. */
+    static final class Nodes implements AutoCloseable {
+        private final Path folder;
+        private final List<String> addresses =
+                Stream.generate(ReservedPorts::address).limit(3).toList();
+        private final List<Connection> connections;
+
+        Nodes(Path folder) {
+            this.folder = folder;
+            List<CompletableFuture<Connection>> starting = Stream.of(0, 1, 2)
+                    .map(node -> CompletableFuture.supplyAsync(() -> start(node), task -> new Thread(task).start()))
+                    .toList();
+            connections = starting.stream().map(CompletableFuture::join).toList();
+        }
+
+        private Connection start(int node) {
+            try {
+                return DriverManager.getConnection(url(node));
+            } catch (SQLException e) {
+                throw new CompletionException(e);
+            }
+        }
+
+        private String url(int node) {
+            return "jdbc:flotilla:node:" + folder.resolve("n" + node) + ";LISTEN=" + addresses.get(node) + ";PEERS="
+                    + String.join(",", addresses) + ";SERVE_SESSIONS=TRUE";
+        }
+
+        @Override
+        public void close() throws SQLException {
+            for (Connection connection : connections) {
+                connection.close();
+            }
+        }
+    }
+}

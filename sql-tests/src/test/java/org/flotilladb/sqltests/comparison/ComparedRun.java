@@ -1,0 +1,374 @@
+package org.flotilladb.sqltests.comparison;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import java.sql.BatchUpdateException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.StringJoiner;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
+import org.flotilladb.sqltests.comparison.StatementGrammar.Change;
+import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
+import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
+
+/** The life of one database: each generated statement runs on H2 and on Flotilla, and must have the same outcome. */
+final class ComparedRun implements AutoCloseable {
+    /** H2 has faults where it reuses results, plans and cursors, so the reference reuses none. */
+    private static final String REFERENCE = ";OPTIMIZE_REUSE_RESULTS=FALSE;QUERY_CACHE_SIZE=0;OPTIMIZE_IN_LIST=FALSE";
+
+    private static final int STATEMENTS_IN_ROUND = 5;
+    private static final int MAX_TABLE_ROWS = 2 * QueryGrammar.TABLE_ROWS;
+
+    /** What a test has compared so far. */
+    static final class Totals {
+        final Map<Shortcut, Integer> statementsWith = new EnumMap<>(Shortcut.class);
+        long statements;
+        long errors;
+    }
+
+    private final Random random;
+    private final ComparedPlace place;
+    private final String url;
+    private final String urlOfNeighbor;
+    private final Totals totals;
+    private final StatementGrammar grammar;
+    private final String user;
+    private final int maxRows;
+    private final boolean hasSnapshots;
+    private final boolean isLazy;
+    private final List<String> history = new ArrayList<>();
+    private final List<Generated> earlier = new ArrayList<>();
+    private final Map<String, PreparedStatement> prepared = new HashMap<>();
+    private final Connection h2Admin;
+    private Connection h2;
+    private Connection admin;
+    private Connection ours;
+    private Neighbor neighbor;
+    /** Whether the transaction may stay on its catalog, because it has writes, locks or a snapshot. */
+    private boolean keepsCatalog;
+
+    ComparedRun(long seed, ComparedPlace place, Nodes nodes, Totals totals) throws SQLException {
+        String database = "compared" + seed;
+        this.random = new Random(seed * 0x9E3779B97F4A7C15L);
+        this.place = place;
+        this.url = place.url(nodes, database);
+        this.urlOfNeighbor = place.urlOfNeighbor(nodes, database);
+        this.totals = totals;
+        this.user = random.nextBoolean() ? StatementGrammar.USER : "SA";
+        boolean hasTemporary = user.equals("SA") && place != ComparedPlace.FILE && random.nextBoolean();
+        this.grammar = new StatementGrammar(random, place != ComparedPlace.SESSION_AT_NODE, hasTemporary);
+        this.maxRows = List.of(2, 3, 5, 12, Integer.MAX_VALUE).get(random.nextInt(5));
+        this.hasSnapshots = random.nextInt(8) == 0;
+        this.isLazy = random.nextInt(8) == 0;
+        this.h2Admin = DriverManager.getConnection("jdbc:h2:mem:" + database + REFERENCE, "SA", "p");
+    }
+
+    void run(int rounds) throws Exception {
+        admin = DriverManager.getConnection(urlOfNeighbor, "SA", "p");
+        for (String sql : grammar.schema()) {
+            define(sql);
+        }
+        define("CREATE USER " + Neighbor.USER + " PASSWORD 'p' ADMIN");
+        if (maxRows < Integer.MAX_VALUE) {
+            execute(admin, "SET MAX_MEMORY_ROWS " + maxRows);
+        }
+        if (random.nextBoolean()) {
+            execute(admin, "CALL FLOTILLA_SPLIT('T1', 4, 15)");
+            execute(admin, "CALL FLOTILLA_SPLIT('T2', 9)");
+        }
+        connect("");
+        for (int round = 0; round < rounds; round++) {
+            round();
+            if (round == rounds / 3) {
+                changeBesideLongStatement();
+            } else if (round == rounds / 2 && place == ComparedPlace.FILE) {
+                reopen(List.of("Oracle", "Oracle", "PostgreSQL", "MySQL").get(random.nextInt(4)));
+            }
+        }
+        assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
+    }
+
+    private void connect(String settings) throws Exception {
+        h2 = DriverManager.getConnection(h2Admin.getMetaData().getURL(), user, "p");
+        ours = DriverManager.getConnection(url + settings + ";LOCK_TIMEOUT=60000", user, "p");
+        neighbor = new Neighbor(
+                DriverManager.getConnection(urlOfNeighbor + settings, Neighbor.USER, "p"),
+                new Random(random.nextLong()),
+                maxRows);
+        if (hasSnapshots) {
+            ours.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+        }
+        if (isLazy) {
+            execute(ours, "SET LAZY_QUERY_EXECUTION TRUE");
+        }
+        for (String sql : grammar.session()) {
+            same(sql);
+        }
+    }
+
+    private void reopen(String mode) throws Exception {
+        disconnect();
+        history.add("SET MODE " + mode);
+        execute(h2Admin, "SET MODE " + mode);
+        admin = DriverManager.getConnection(urlOfNeighbor + ";MODE=" + mode, "SA", "p");
+        connect(";MODE=" + mode);
+    }
+
+    /** Runs some new and some earlier statements in autocommit mode and in transactions. */
+    private void round() throws Exception {
+        List<Generated> statements = new ArrayList<>();
+        while (statements.size() < STATEMENTS_IN_ROUND) {
+            boolean isNew = earlier.isEmpty() || random.nextInt(5) > 0;
+            statements.add(isNew ? grammar.next() : earlier.get(random.nextInt(earlier.size())));
+        }
+        earlier.addAll(statements);
+        List<Boolean> autocommits = Arrays.asList(true, false, random.nextBoolean());
+        Collections.shuffle(autocommits, random);
+        for (boolean autocommit : autocommits) {
+            setAutoCommit(autocommit);
+            for (Generated statement : statements) {
+                if (!keepsCatalog && random.nextInt(40) == 0) {
+                    changeDefinitions();
+                }
+                compare(statement);
+            }
+            endTransaction(random.nextInt(3) > 0);
+        }
+    }
+
+    private void setAutoCommit(boolean autocommit) throws SQLException {
+        history.add("SET AUTOCOMMIT " + autocommit);
+        h2.setAutoCommit(autocommit);
+        ours.setAutoCommit(autocommit);
+    }
+
+    private void endTransaction(boolean commits) throws SQLException {
+        if (!ours.getAutoCommit()) {
+            history.add(commits ? "COMMIT" : "ROLLBACK");
+            for (Connection connection : List.of(h2, ours)) {
+                if (commits) {
+                    connection.commit();
+                } else {
+                    connection.rollback();
+                }
+            }
+        }
+        keepsCatalog = false;
+    }
+
+    private void changeDefinitions() throws Exception {
+        for (Change change : grammar.change()) {
+            if (keepsCatalog) {
+                endTransaction(true);
+            }
+            define(change.sql());
+            compare(new Generated("SELECT id, a, b, s FROM " + change.affected(), Form.QUERY, null));
+        }
+    }
+
+    private void define(String sql) throws SQLException {
+        history.add("/* administrator */ " + sql);
+        assertEquals(execute(h2Admin, sql), execute(admin, sql), sql);
+    }
+
+    /** The application must see its own commits in a view that an older statement of the neighbor reads, too. */
+    private void changeBesideLongStatement() throws Exception {
+        setAutoCommit(true);
+        neighbor.besideLongStatement(() -> {
+            for (int i = 0; i < 10; i++) {
+                same("UPDATE t2 SET a = " + i % 8 + " WHERE id <= 9");
+                same("UPDATE t1 SET b = (SELECT MOD(a, 10) FROM total) WHERE id <= 9");
+                same("SELECT id, b FROM t1 ORDER BY id");
+            }
+            return null;
+        });
+    }
+
+    private void compare(Generated statement) throws Exception {
+        int[][] items = new int[statement.form() == Form.BATCH ? 2 + random.nextInt(6) : 1][];
+        int parameters = (int) statement.sql().chars().filter(c -> c == '?').count();
+        Arrays.setAll(items, item -> random.ints(parameters, 0, 8).toArray());
+        history.add(statement.sql() + " /* " + Arrays.deepToString(items) + " */");
+        List<String> expected = outcome(() -> {
+            try (PreparedStatement fresh = h2.prepareStatement(statement.sql())) {
+                return execute(fresh, statement.form(), items);
+            }
+        });
+        String table = statement.written() != null && QueryGrammar.TABLES.contains(statement.written())
+                ? statement.written()
+                : QueryGrammar.TABLES.get(random.nextInt(QueryGrammar.TABLES.size()));
+        long[] usesBefore = uses();
+        List<String> found = neighbor.disturb(
+                table,
+                !hasSnapshots,
+                () -> outcome(() -> {
+                    if (!prepared.containsKey(statement.sql())) {
+                        prepared.put(statement.sql(), ours.prepareStatement(statement.sql()));
+                    }
+                    return execute(prepared.get(statement.sql()), statement.form(), items);
+                }));
+        count(usesBefore, isError(expected));
+        assertSame(expected, found);
+        if (statement.form() == Form.LINEAR_QUERY && !isLazy) {
+            assertTrue(neighbor.rowsRead() <= 6 * MAX_TABLE_ROWS, neighbor.rowsRead() + " rows were read");
+        }
+        keepsCatalog |= !ours.getAutoCommit() && (hasSnapshots || isLazy || !statement.onlyReads());
+        if (statement.written() != null) {
+            compareRows(statement.written());
+        }
+    }
+
+    private static long[] uses() {
+        return Arrays.stream(Shortcut.values()).mapToLong(Shortcut::uses).toArray();
+    }
+
+    private void count(long[] usesBefore, boolean isError) {
+        for (Shortcut shortcut : Shortcut.values()) {
+            totals.statementsWith.merge(
+                    shortcut, shortcut.uses() > usesBefore[shortcut.ordinal()] ? 1 : 0, Integer::sum);
+        }
+        totals.statements++;
+        totals.errors += isError ? 1 : 0;
+    }
+
+    /** Also fills a table anew that has become too small or too large. */
+    private void compareRows(String table) {
+        List<String> rows = same("SELECT id, a, b, s, @n FROM " + table + " ORDER BY 1, 2, 3, 4");
+        if (!isError(rows) && (rows.size() < MAX_TABLE_ROWS / 4 || rows.size() > MAX_TABLE_ROWS)) {
+            same("DELETE FROM " + table);
+            same(grammar.fill(table));
+        }
+    }
+
+    private List<String> same(String sql) {
+        history.add(sql);
+        List<String> expected = outcome(() -> execute(h2, sql));
+        assertSame(expected, outcome(() -> execute(ours, sql)));
+        return expected;
+    }
+
+    // ---- outcomes ---------------------------------------------------------------------------------------------------
+
+    private interface Execution {
+        List<String> run() throws SQLException;
+    }
+
+    /** Returns the rows, the update counts, or the SQLState. */
+    private List<String> outcome(Execution execution) {
+        try {
+            return execution.run();
+        } catch (BatchUpdateException e) {
+            // The reference finds a missing right already when it prepares the statement.
+            return e.getSQLState().equals("90096")
+                    ? List.of("error 90096")
+                    : List.of("error " + e.getSQLState(), Arrays.toString(e.getUpdateCounts()));
+        } catch (SQLException e) {
+            history.add("-- " + e.getMessage().lines().findFirst().orElse(""));
+            // H2 has several SQLStates for a missing table, depending on the names of the others.
+            return List.of("error " + (e.getSQLState().startsWith("42S0") ? "42S02" : e.getSQLState()));
+        }
+    }
+
+    private static void assertSame(List<String> expected, List<String> found) {
+        if (!expected.equals(found)) {
+            List<String> missing = new ArrayList<>(expected);
+            List<String> extra = new ArrayList<>(found);
+            found.forEach(missing::remove);
+            expected.forEach(extra::remove);
+            fail(found.size() + " rows instead of " + expected.size() + ", without " + missing + ", with " + extra);
+        }
+    }
+
+    private static boolean isError(List<String> outcome) {
+        return !outcome.isEmpty() && outcome.get(0).startsWith("error");
+    }
+
+    private static List<String> execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            return result(statement);
+        }
+    }
+
+    private static List<String> execute(PreparedStatement statement, Form form, int[][] items) throws SQLException {
+        for (int[] item : items) {
+            for (int i = 0; i < item.length; i++) {
+                statement.setInt(i + 1, item[i]);
+            }
+            if (form == Form.BATCH) {
+                statement.addBatch();
+            }
+        }
+        if (form == Form.BATCH) {
+            return List.of(Arrays.toString(statement.executeBatch()));
+        }
+        statement.execute();
+        List<String> rows = result(statement);
+        if (form != Form.SORTED_QUERY && form != Form.LOCKING_QUERY) {
+            Collections.sort(rows);
+        }
+        return rows;
+    }
+
+    private static List<String> result(Statement statement) throws SQLException {
+        List<String> rows = new ArrayList<>();
+        try (ResultSet result = statement.getResultSet()) {
+            if (result == null) {
+                rows.add(statement.getUpdateCount() + " rows");
+            }
+            while (result != null && result.next()) {
+                StringJoiner row = new StringJoiner("|");
+                for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
+                    row.add(result.getString(i));
+                }
+                rows.add(row.toString());
+            }
+        }
+        return rows;
+    }
+
+    /** Describes the run for the message of a failure: its settings, the definitions, and the last statements. */
+    String describe() {
+        StringJoiner text = new StringJoiner(";\n  ");
+        text.add(place + ", user " + user + ", thresholds " + maxRows + (hasSnapshots ? ", snapshots" : "")
+                + (isLazy ? ", lazy" : ""));
+        for (int i = 0; i < history.size(); i++) {
+            if (i >= history.size() - 8 || history.get(i).contains(" VIEW v")) {
+                text.add(history.get(i));
+            }
+        }
+        return text.toString();
+    }
+
+    private void disconnect() throws SQLException {
+        prepared.clear();
+        try (Connection first = admin;
+                Connection second = h2;
+                Connection third = ours;
+                Neighbor fourth = neighbor) {
+            neighbor = null;
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        try (h2Admin) {
+            disconnect();
+        }
+    }
+}

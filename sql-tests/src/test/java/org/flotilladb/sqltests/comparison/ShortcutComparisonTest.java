@@ -1,0 +1,90 @@
+package org.flotilladb.sqltests.comparison;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
+import org.flotilladb.sqltests.comparison.ComparedRun.Totals;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** No shortcut changes a result: generated statements with views, WITH and subqueries behave as on H2, wherever they run. */
+@Tag("heavy")
+@Timeout(3600)
+class ShortcutComparisonTest {
+    private static final long SEED = Long.getLong("flotilla.seed", 20261230L);
+    private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 6000);
+    private static final int ROUNDS = 30;
+    private static final int MIN_USES = 100;
+    private static final int MAX_FAILURES = 3;
+
+    /** A client has the most shortcuts. */
+    private static final List<ComparedPlace> PLACES = List.of(
+            ComparedPlace.MEMORY,
+            ComparedPlace.CLIENT,
+            ComparedPlace.FILE,
+            ComparedPlace.CLIENT,
+            ComparedPlace.SESSION_AT_NODE,
+            ComparedPlace.CLIENT,
+            ComparedPlace.REPLICA);
+
+    /** When H2 has mended this, the grammar needs no OFFSET after QUALIFY, and the manual no warning. */
+    @Test
+    void h2DropsQualifyOfADerivedTableThatGetsACondition() throws SQLException {
+        String sql =
+                "SELECT * FROM (SELECT X FROM SYSTEM_RANGE(1, 2) QUALIFY RANK() OVER (ORDER BY X) = 1%s) WHERE X = 2";
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:");
+                Statement statement = h2.createStatement()) {
+            assertTrue(statement.executeQuery(sql.replace("%s", "")).next());
+            assertFalse(
+                    statement.executeQuery(sql.replace("%s", " OFFSET 0 ROWS")).next());
+        }
+    }
+
+    /** Which shortcut a statement takes also depends on leases and races. So the test goes on, within a limit, while one is rare. */
+    @Test
+    void statementsWithEachShortcutBehaveAsOnH2(@TempDir Path folder) throws Exception {
+        Totals totals = new Totals();
+        List<String> failures = new ArrayList<>();
+        try (Nodes nodes = new Nodes(folder)) {
+            for (long seed = SEED; failures.size() < MAX_FAILURES && needsMore(totals); seed++) {
+                ComparedPlace place = PLACES.get(Math.floorMod(seed, PLACES.size()));
+                try (ComparedRun run = new ComparedRun(seed, place, nodes, totals)) {
+                    try {
+                        run.run(ROUNDS);
+                    } catch (AssertionError | Exception e) {
+                        failures.add("seed " + seed + ": " + e + "\n  " + run.describe());
+                    }
+                }
+            }
+        }
+        System.out.println(
+                totals.statements + " statements, " + totals.errors + " errors as on H2, " + totals.statementsWith);
+        assertTrue(failures.isEmpty(), () -> String.join("\n\n", failures));
+        assertEquals(List.of(), rare(totals), "too few statements have used these shortcuts: extend the grammar");
+        assertTrue(totals.errors < totals.statements / 5, "too many statements fail on H2, too");
+    }
+
+    private static boolean needsMore(Totals totals) {
+        return totals.statements < STATEMENTS
+                || (totals.statements < 3L * STATEMENTS && !rare(totals).isEmpty());
+    }
+
+    private static List<Shortcut> rare(Totals totals) {
+        return Stream.of(Shortcut.values())
+                .filter(shortcut -> totals.statementsWith.getOrDefault(shortcut, 0) < MIN_USES)
+                .toList();
+    }
+}
