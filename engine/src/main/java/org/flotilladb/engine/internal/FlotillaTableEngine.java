@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
+import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.h2.H2CallContext;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -25,7 +26,7 @@ public final class FlotillaTableEngine implements TableEngine {
     @Override
     public Table createTable(CreateTableData data) {
         CreateTableRights.restore();
-        CopiedDefinitions.restoreSettings();
+        CopiedDefinitions.createsTable();
         if (!data.temporary || data.globalTemporary) {
             data.session.getUser().checkSchemaOwner(data.schema);
         }
@@ -52,7 +53,11 @@ public final class FlotillaTableEngine implements TableEngine {
         }
         long physicalId = number(data.tableEngineParams.get(0));
         mirror.state(data.session).tableNumbers().tableMade(physicalId);
-        return new KeySpaceTable(data, mirror, physicalId);
+        Table table = new KeySpaceTable(data, mirror, physicalId);
+        if (!table.getDatabase().isStarting()) {
+            DefinitionModes.translateGeneratedColumns(data.session, table);
+        }
+        return table;
     }
 
     private static long number(String parameter) {

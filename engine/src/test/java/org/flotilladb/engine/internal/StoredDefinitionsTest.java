@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -173,6 +174,37 @@ class StoredDefinitionsTest {
         return query(
                 session,
                 "SELECT DATA_TYPE FROM INFORMATION_SCHEMA.COLUMNS WHERE TABLE_NAME = 'T' ORDER BY ORDINAL_POSITION");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', quoteCharacter = '"', textBlock = """
+            Oracle; a || b; x
+            Oracle; COALESCE(TRIM(' '), a); x
+            MSSQLServer; a + a; xx
+            PostgreSQL; CAST('c' AS CHAR(5)) || a; cx
+            REGULAR; a || b; null
+            """)
+    void generatedColumnKeepsItsMeaningInEachMode(String created, String expression, String value) throws SQLException {
+        run(
+                fixture.session("MODE=" + created),
+                "CREATE TABLE t (a VARCHAR(9), b VARCHAR(9), g VARCHAR(20) AS (" + expression + "))",
+                "ALTER TABLE t ADD added VARCHAR(20) AS (" + expression + ")");
+        for (String opened : List.of(created, "Oracle", "REGULAR", "MySQL", created)) {
+            SqlSession session = fixture.session("MODE=" + opened);
+            run(session, "INSERT INTO t (a) VALUES 'x'", "ALTER TABLE t ADD other INT", "ALTER TABLE t DROP other");
+            check(session, "SELECT DISTINCT g, added FROM t", value + "," + value);
+        }
+    }
+
+    @Test
+    void generatedColumnOfAnEarlierReleaseIsTranslatedWhenItLoads() throws SQLException {
+        run(fixture.session("MODE=Oracle"), "CREATE TABLE t (a VARCHAR(9), b VARCHAR(9), g VARCHAR(20) AS (a || b))");
+        StoredCatalog catalog = new StoredCatalog(fixture);
+        catalog.replace("CONCAT(\"A\", \"B\")", "\"A\" || \"B\"");
+        catalog.removeSettings();
+        SqlSession session = fixture.session("MODE=Oracle");
+        run(session, "INSERT INTO t (a) VALUES 'x'");
+        check(session, "SELECT g FROM t", "x");
     }
 
     @Test

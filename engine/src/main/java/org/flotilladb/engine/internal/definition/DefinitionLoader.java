@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
@@ -60,11 +61,18 @@ public final class DefinitionLoader {
     private final Database database;
     private final SessionLocal session;
     private final List<Mode> otherModes;
+    private final BooleanSupplier translation;
     private final Set<Integer> misfits = new HashSet<>();
+    private @Nullable Boolean isTranslated;
     private int currentId;
 
-    /** @param likelyMode the first mode to try for a definition that fails in the mode of the database */
-    public DefinitionLoader(Database database, Mode likelyMode) {
+    /**
+     * @param likelyMode the first mode to try for a definition that fails in the mode of the database
+     * @param translation tells whether the generated columns were {@linkplain DefinitionModes#translateGeneratedColumns translated}
+     *     before they were stored
+     */
+    public DefinitionLoader(Database database, Mode likelyMode, BooleanSupplier translation) {
+        this.translation = translation;
         this.database = database;
         this.session = database.getSystemSession();
         this.otherModes = Stream.concat(
@@ -186,6 +194,9 @@ public final class DefinitionLoader {
             if (database.isStarting()) {
                 statement.setPersistedObjectId(definition.id());
             }
+            if (mode != Mode.getRegular() && definition.isTable() && !isTranslated()) {
+                database.setMode(mode);
+            }
             statement.update();
             return null;
         } catch (RuntimeException | LinkageError e) {
@@ -198,6 +209,13 @@ public final class DefinitionLoader {
             currentId = 0;
             database.setAllowBuiltinAliasOverride(overrides);
         }
+    }
+
+    private boolean isTranslated() {
+        if (isTranslated == null) {
+            isTranslated = translation.getAsBoolean();
+        }
+        return isTranslated;
     }
 
     private static boolean isTemporary(SQLException e) {

@@ -11,7 +11,7 @@ import org.h2.table.Table;
  * session would change columns that the statement does not name. The settings are therefore switched off twice:
  *
  * <ol>
- *   <li>while H2 parses the copy of the table;
+ *   <li>while H2 parses and creates the copy of the table;
  *   <li>after H2 has filled the copy and until it drops the original, for the indexes and constraints.
  * </ol>
  *
@@ -56,7 +56,14 @@ public final class CopiedDefinitions {
         }
     }
 
-    /** Called when H2 creates or drops a table. */
+    /** Called when H2 creates a table. It optimizes the expressions of a copy until the end of this statement. */
+    public static void createsTable() {
+        if (RUNNING.get() != null) {
+            RunningCommand.innermost().alsoOnEnd(CopiedDefinitions::restoreSettings);
+        }
+    }
+
+    /** Called when H2 drops a table. */
     public static void restoreSettings() {
         CopiedDefinitions copy = RUNNING.get();
         if (copy != null) {

@@ -5,8 +5,13 @@ import java.lang.reflect.Field;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
+import org.h2.command.Parser;
 import org.h2.engine.Mode;
 import org.h2.engine.Mode.ModeEnum;
+import org.h2.engine.SessionLocal;
+import org.h2.table.Column;
+import org.h2.table.Table;
+import org.h2.util.HasSQL;
 
 /**
  * The modes in which H2 reads the text of a definition that it has written itself. In each mode H2 writes the types and values that a
@@ -42,6 +47,27 @@ public final class DefinitionModes {
     /** Returns H2's own mode, also for a {@link #literal} one. */
     public static Mode original(Mode mode) {
         return Mode.getInstance(mode.getName());
+    }
+
+    /**
+     * Translates the new generated columns of a table now. H2 would write their text first, and translate it at each load: Oracle's
+     * {@code a || b} is {@code CONCAT(a, b)}.
+     */
+    public static void translateGeneratedColumns(SessionLocal session, Table table) {
+        Mode mode = session.getMode();
+        if (mode == Mode.getRegular() || mode == literal(mode)) {
+            return;
+        }
+        for (Column column : table.getColumns()) {
+            if (column.isGenerated() && H2Fields.GENERATED_RESOLVER.get(column) == null) {
+                // H2 prepares the column itself later, which works only once for an expression.
+                Column draft = column.getClone();
+                draft.setTable(table, column.getColumnId());
+                draft.prepareExpressions(session);
+                String text = draft.getDefaultExpression().getSQL(HasSQL.DEFAULT_SQL_FLAGS);
+                column.setGeneratedExpression(new Parser(session).parseExpression(text));
+            }
+        }
     }
 
     private static Mode copy(Mode mode) {

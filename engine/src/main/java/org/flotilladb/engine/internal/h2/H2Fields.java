@@ -68,6 +68,7 @@ public enum H2Fields {
     IF_EXISTS("ifExists"),
     IF_NOT_EXISTS("ifNotExists"),
     TABLE_DATA("data"),
+    GENERATED_RESOLVER("generatedTableFilter"),
     TABLE_QUERY("asQuery"),
     DROPPED_TABLES("tables"),
     SCHEMA("schema"),

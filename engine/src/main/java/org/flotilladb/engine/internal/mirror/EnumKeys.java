@@ -27,9 +27,7 @@ final class EnumKeys {
         if (mirror.catalog().isEmpty()) {
             return 0;
         }
-        boolean recorded = mirror.transactions()
-                .read(reader -> RecordedSettings.of(reader.get(CatalogKeys.settings(mirror.databaseId()))))
-                .hasZeroBasedEnums();
+        boolean recorded = RecordedSettings.read(mirror).hasZeroBasedEnums();
         return (recorded ? 0 : 1) - (mirror.database().zeroBasedEnums() ? 0 : 1);
     }
 

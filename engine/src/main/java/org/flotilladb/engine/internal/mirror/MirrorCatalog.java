@@ -146,7 +146,11 @@ public final class MirrorCatalog {
     private DefinitionLoader newLoader(Database database) {
         H2ClassNames.install(database);
         builtIns.accept(database);
-        return new DefinitionLoader(database, mirror.owner().recordedSettings().mode());
+        RecordedSettings recorded = mirror.owner().recordedSettings();
+        return new DefinitionLoader(
+                database,
+                recorded.mode(),
+                () -> recorded.isTranslated() || RecordedSettings.read(mirror).isTranslated());
     }
 
     /** Returns whether H2 is creating the object of this stored definition. */

@@ -3,8 +3,10 @@ package org.flotilladb.engine.internal.mirror;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.table.MirrorContext;
 import org.h2.engine.Database;
 import org.h2.engine.Mode;
 import org.h2.mode.DefaultNullOrdering;
@@ -13,8 +15,10 @@ import org.h2.util.Utils;
 /**
  * The settings with which the first object of a database was defined, as far as definitions can depend on them and H2 does not
  * store them. Immutable.
+ *
+ * @param isTranslated false if the database is of an earlier release, whose generated columns need a mode to translate them
  */
-record RecordedSettings(Map<String, String> values) {
+record RecordedSettings(Map<String, String> values, boolean isTranslated) {
     private static final String MODE = "MODE";
     private static final String NULL_ORDERING = "DEFAULT_NULL_ORDERING";
     private static final String TO_LOWER = "DATABASE_TO_LOWER";
@@ -32,7 +36,7 @@ record RecordedSettings(Map<String, String> values) {
             "DEFAULT_ESCAPE");
 
     /** What a database of an earlier release may need, which has no record. */
-    static final RecordedSettings LOWER_CASE = new RecordedSettings(Map.of(TO_LOWER, "TRUE"));
+    static final RecordedSettings LOWER_CASE = new RecordedSettings(Map.of(TO_LOWER, "TRUE"), false);
 
     /** @param url the settings with which the database was opened. SET may have changed some of them */
     static RecordedSettings of(Map<String, String> url, Database database) {
@@ -42,7 +46,12 @@ record RecordedSettings(Map<String, String> values) {
         values.put(NULL_ORDERING, database.getDefaultNullOrdering().name());
         values.remove(MODE, Mode.getRegular().getName());
         values.remove(NULL_ORDERING, DefaultNullOrdering.LOW.name());
-        return new RecordedSettings(values);
+        return new RecordedSettings(values, true);
+    }
+
+    /** Reads the newest record. The one that a process has read first is missing if the database was empty then. */
+    static RecordedSettings read(MirrorContext mirror) {
+        return of(mirror.transactions().read(reader -> reader.get(CatalogKeys.settings(mirror.databaseId()))));
     }
 
     /** @param stored null if the database has no record */
@@ -54,7 +63,7 @@ record RecordedSettings(Map<String, String> values) {
         }
         values.keySet().retainAll(KEYS);
         values.computeIfPresent(MODE, (key, name) -> Mode.getInstance(name) == null ? null : name);
-        return new RecordedSettings(values);
+        return new RecordedSettings(values, stored != null && in.position() < stored.length);
     }
 
     byte[] toBytes() {
@@ -64,6 +73,10 @@ record RecordedSettings(Map<String, String> values) {
             out.text(key);
             out.text(value);
         });
+        if (isTranslated) {
+            // Earlier releases neither write nor read this byte.
+            out.write(1);
+        }
         return out.toBytes();
     }
 
@@ -78,7 +91,7 @@ record RecordedSettings(Map<String, String> values) {
     RecordedSettings withZeroBasedEnums(boolean isZeroBased) {
         Map<String, String> changed = new TreeMap<>(values);
         changed.put(ZERO_BASED_ENUMS, isZeroBased ? "TRUE" : "FALSE");
-        return new RecordedSettings(changed);
+        return new RecordedSettings(changed, isTranslated);
     }
 
     /** Adds the settings that a URL omits. */
