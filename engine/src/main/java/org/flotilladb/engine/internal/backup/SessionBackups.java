@@ -8,6 +8,7 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -17,6 +18,7 @@ import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
+import org.slf4j.LoggerFactory;
 
 /** Starts backups for the administrators of a database: from the command line, and from SQL. Used by the thread of the session. */
 public final class SessionBackups implements DatabaseBackups {
@@ -81,7 +83,11 @@ public final class SessionBackups implements DatabaseBackups {
         try {
             local.getUser().checkAdmin();
             CatalogMirror mirror = CatalogMirror.of(local);
-            mirror.catalog().missingClasses().forEach(missing -> listener.note(missing.message()));
+            for (MissingClass missing : mirror.catalog().missingClasses()) {
+                // BACKUP TO has no result that could show the note.
+                LoggerFactory.getLogger(SessionBackups.class).warn(missing.message());
+                listener.note(missing.message());
+            }
             FlotillaDatabase database = mirror.owner();
             return new BackupJob(
                     new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()),
