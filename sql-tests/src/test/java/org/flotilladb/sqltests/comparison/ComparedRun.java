@@ -25,6 +25,8 @@ import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Change;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
 
 /** The life of one database: each generated statement runs on H2 and on Flotilla, and must have the same outcome. */
 final class ComparedRun implements AutoCloseable {
@@ -97,7 +99,10 @@ final class ComparedRun implements AutoCloseable {
             if (round == rounds / 3) {
                 changeBesideLongStatement();
             } else if (round == rounds / 2 && place == ComparedPlace.FILE) {
-                reopen(List.of("Oracle", "Oracle", "PostgreSQL", "MySQL").get(random.nextInt(4)));
+                reopen(random.nextBoolean() ? "PostgreSQL" : "MySQL");
+            } else if (round == rounds * 3 / 4 && place == ComparedPlace.FILE) {
+                // It comes last, because the neighbor's writes in another mode would change the scale of its numbers.
+                reopen("Oracle");
             }
         }
         assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
@@ -204,6 +209,7 @@ final class ComparedRun implements AutoCloseable {
         int parameters = (int) statement.sql().chars().filter(c -> c == '?').count();
         Arrays.setAll(items, item -> random.ints(parameters, 0, 8).toArray());
         history.add(statement.sql() + " /* " + Arrays.deepToString(items) + " */");
+        ((SessionLocal) h2.unwrap(JdbcConnection.class).getSession()).clearViewIndexCache();
         List<String> expected = outcome(() -> {
             try (PreparedStatement fresh = h2.prepareStatement(statement.sql())) {
                 return execute(fresh, statement.form(), items);

@@ -77,12 +77,12 @@ final class QueryGrammar {
         return query;
     }
 
-    /** Returns a query of one table that its indexes or the Stores can answer in a special way. */
-    Rows ofOneTable() {
-        String table = TABLES.get(random.nextInt(TABLES.size()));
+    /** Returns a query of one table or view that the indexes or the Stores can answer in a special way. */
+    Rows ofOneTable(String table) {
+        boolean isView = !TABLES.contains(table);
         String other = TABLES.get(random.nextInt(TABLES.size()));
         String where = oneIn(2) ? "" : " WHERE " + comparison("x");
-        String sql = switch (random.nextInt(15)) {
+        String sql = switch (isView ? 6 + random.nextInt(2) : random.nextInt(15)) {
             case 0 -> "SELECT DISTINCT a id, a, 0 b, 'c' s FROM " + table + " x WHERE a > " + number(3);
             case 1, 8 -> "SELECT a id, COUNT(*) a, SUM(b) b, MIN(s) s FROM " + table + " x GROUP BY x.a";
             case 2 -> "SELECT MAX(id) id, COUNT(a) a, SUM(b) b, MAX(s) s FROM " + table + " x" + where;
@@ -94,7 +94,7 @@ final class QueryGrammar {
                         + other + " y WHERE y.a = x.a + 1)";
             case 6 ->
                 "SELECT x.id, y.a, y.b, x.s FROM " + table + " x LEFT JOIN " + other + " y ON y." + oneOf("a", "id")
-                        + " = x.a" + where;
+                        + " = x.a" + (isView ? " WHERE " + list("x") : where);
             case 7 -> "SELECT id, a, b, s FROM " + table + " x WHERE " + list("x");
             default -> "SELECT id, a, b, s FROM " + table + " x WHERE a >= " + number(8);
         };

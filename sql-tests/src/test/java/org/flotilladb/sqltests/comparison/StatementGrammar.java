@@ -158,13 +158,21 @@ public final class StatementGrammar {
         usable.addAll(VIEWS);
         usable.add(new Rows(hasTemporary ? "own" : "log", TABLE_ROWS, TABLE_ROWS));
         Collections.shuffle(usable, random);
+        if (random.nextInt(3) == 0) {
+            // All sources of the statement then share one plan.
+            usable = List.of(VIEWS.get(random.nextInt(VIEWS.size() - 1)));
+        }
         QueryGrammar grammar = new QueryGrammar(random, usable, true);
         String table = TABLES.get(random.nextInt(TABLES.size()));
         int kind = random.nextInt(100);
         if (kind < 22) {
             return query(grammar, within(300, MAX_COST, () -> grammar.query(2)).sql());
         } else if (kind < 46) {
-            return new Generated(grammar.ofOneTable().sql(), Form.QUERY, null);
+            return new Generated(
+                    grammar.ofOneTable(random.nextInt(5) == 0 ? "v" + (1 + random.nextInt(3)) : table)
+                            .sql(),
+                    Form.QUERY,
+                    null);
         } else if (kind < 52) {
             return special(grammar, table);
         } else if (kind < 65) {
