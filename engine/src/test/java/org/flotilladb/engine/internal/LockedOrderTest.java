@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal;
 
 import static org.flotilladb.engine.internal.SqlFixture.check;
+import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -9,7 +11,7 @@ import org.flotilladb.engine.SqlSession;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A locking query without a limit is sorted by the values that its rows have when they are locked. */
+/** A locking query locks its rows in any statement. Without a limit it is sorted by the values that they have then. */
 public class LockedOrderTest {
     private static final AtomicReference<SqlSession> OTHER = new AtomicReference<>();
 
@@ -28,6 +30,10 @@ public class LockedOrderTest {
                 "INSERT INTO ranking %s",
                 "INSERT INTO ranking SELECT * FROM (%s)",
                 "INSERT INTO ranking SELECT * FROM UNNEST(ARRAY(%s))",
+                "SELECT * FROM FINAL TABLE (INSERT INTO ranking %s)",
+                "SET @prices = ARRAY(%s); INSERT INTO ranking SELECT * FROM UNNEST(CAST(@prices AS INT ARRAY))",
+                "INSERT INTO ranking WITH RECURSIVE r(a) AS (SELECT ARRAY(%s) UNION ALL SELECT a FROM r WHERE FALSE)"
+                        + " SELECT a[x] FROM r, SYSTEM_RANGE(1, 3)",
                 "MERGE INTO ranking KEY (price) %s",
                 "MERGE INTO ranking USING (%s) b ON ranking.price = b.price WHEN NOT MATCHED THEN INSERT VALUES (b.price)",
                 "DROP TABLE ranking; CREATE TABLE ranking AS %s"
@@ -45,6 +51,26 @@ public class LockedOrderTest {
             OTHER.set(fixture.session());
             run(session, copy.formatted("SELECT price FROM bids WHERE outbid(price) ORDER BY price FOR UPDATE"));
             check(session, "SELECT price FROM ranking ORDER BY _ROWID_", "20;30;99");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SET @a = 1; INSERT INTO booked %s",
+                "INSERT INTO booked %s; SET @a = 1",
+                "EXECUTE IMMEDIATE 'INSERT INTO booked %s'",
+                "SET @a = (%s)"
+            })
+    void lockingQueryInAutocommitModeMeetsTheLockOfAnotherSession(String text) throws SQLException {
+        try (SqlFixture fixture = new SqlFixture()) {
+            SqlSession session = fixture.session();
+            run(session, "CREATE TABLE rooms (id INT PRIMARY KEY) AS SELECT 1", "CREATE TABLE booked (id INT)");
+            run(fixture.session(), "SET AUTOCOMMIT OFF", "DELETE FROM rooms");
+            assertEquals(
+                    "HYT00",
+                    fails(session, text.formatted("SELECT id FROM rooms FOR UPDATE NOWAIT"))
+                            .getSQLState());
         }
     }
 }

@@ -80,6 +80,19 @@ class SecondRunTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"ON", "OFF"})
+    void duplicateLeavesTheLastIdentity(String autocommit) throws SQLException {
+        SqlSession mysql = fixture.session("MODE=MySQL");
+        run(
+                mysql,
+                "CREATE TABLE u (id INT AUTO_INCREMENT PRIMARY KEY, name INT UNIQUE)",
+                "SET AUTOCOMMIT " + autocommit);
+        run(mysql, "INSERT INTO u (name) VALUES 7", "COMMIT");
+        assertEquals("23505", fails(mysql, "INSERT INTO u (name) VALUES 7").getSQLState());
+        check(mysql, "SELECT LAST_INSERT_ID()", "1");
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
             ; UPDATE t SET n = n + 1 WHERE id = ?; true
             ; UPDATE t SET n = pure(id) WHERE id = ?; true

@@ -57,6 +57,7 @@ class SubqueryTest {
                 "WITH w AS (SELECT * FROM t) SELECT n FROM w WHERE n + 0 > (SELECT AVG(n) FROM w)",
                 "SELECT t.n FROM t LEFT JOIN (SELECT AVG(n) AS n FROM v) d ON TRUE",
                 "UPDATE t SET n = 0 WHERE n + 0 > (SELECT AVG(n) FROM on_v)",
+                "UPDATE of_u SET n = 0 WHERE n + 0 < (SELECT AVG(n) FROM v)",
                 "INSERT INTO u SELECT id + 10, n FROM v WHERE n + 0 > (SELECT AVG(n) FROM v)",
                 "SELECT n FROM t WHERE id > (SELECT MIN(n) FROM u)",
                 "MERGE INTO u USING t ON u.id = t.id WHEN NOT MATCHED THEN INSERT VALUES (t.id, (SELECT SUM(n) FROM u))"
@@ -66,7 +67,10 @@ class SubqueryTest {
                 session,
                 "INSERT INTO t SELECT x, x FROM SYSTEM_RANGE(11, 100)",
                 "CREATE VIEW v AS SELECT * FROM t",
-                "CREATE VIEW on_v AS SELECT * FROM v");
+                "CREATE VIEW on_v AS SELECT * FROM v",
+                "CREATE VIEW of_u AS SELECT x AS id, x AS n FROM SYSTEM_RANGE(1, 40) LEFT JOIN u ON u.id = x",
+                "CREATE TRIGGER writes INSTEAD OF UPDATE ON of_u FOR EACH ROW CALL '" + Resetting.class.getName()
+                        + "'");
         CountingKeySpace counting = new CountingKeySpace(fixture.cluster.process());
         try (SqlDatabase database = SqlDatabases.open(counting, "main", Map.of())) {
             SqlSession counted = fixture.session(database);
@@ -117,6 +121,16 @@ class SubqueryTest {
         check(session, "SELECT COUNT(*), MAX(n) FROM t", "9,9");
         run(session, "INSERT INTO t SELECT id + 100, (SELECT COUNT(*) FROM t) FROM t");
         check(session, "SELECT COUNT(*), MIN(n), MAX(n) FROM t WHERE id > 100", "9,9,9");
+    }
+
+    /** A trigger that writes {@code u} for each row. */
+    public static final class Resetting implements Trigger {
+        @Override
+        public void fire(Connection connection, Object[] oldRow, Object[] newRow) throws SQLException {
+            try (PreparedStatement update = connection.prepareStatement("UPDATE u SET n = n + 1 WHERE id = 1")) {
+                update.execute();
+            }
+        }
     }
 
     /** A trigger that counts the rows of {@code u} with the same statement for each row, and then inserts one. */

@@ -1,6 +1,8 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.lang.invoke.VarHandle;
+import java.util.ArrayList;
+import java.util.List;
 import org.h2.command.Prepared;
 import org.h2.command.dml.Insert;
 import org.h2.command.query.Query;
@@ -9,6 +11,7 @@ import org.h2.command.query.SelectUnion;
 import org.h2.engine.Database;
 import org.h2.index.QueryExpressionIndex;
 import org.h2.index.RecursiveIndex;
+import org.h2.result.ResultInterface;
 import org.h2.schema.Schema;
 import org.h2.table.CTE;
 import org.h2.table.Table;
@@ -21,6 +24,8 @@ import org.h2.table.TableView;
  */
 public final class PlanState {
     private static final VarHandle SCANNED_ROWS = H2Fields.SCANNED_ROWS.handle(Prepared.class);
+    private static final VarHandle LAST_RESULT = H2Fields.LAST_RESULT.handle(Query.class);
+    private static final VarHandle LAST_EXISTS = H2Fields.LAST_EXISTS.handle(Query.class);
 
     private PlanState() {}
 
@@ -32,24 +37,35 @@ public final class PlanState {
         }
         keepNoResult(resultOf(statement));
         if (adapt(statement)) {
+            running.locksLate = running.locksRows();
             running.alsoOnEnd(() -> adapt(statement));
         }
     }
 
-    /** Returns whether a part is missing, because H2 plans a recursion only when it runs. */
+    /** Returns whether a part is missing, because H2 plans recursions, FINAL TABLE and SET only when they run. */
     private static boolean adapt(Prepared statement) {
         boolean[] isIncomplete = {false};
         CommandTree.visitPlan(statement, part -> {
             if (part instanceof TableFilter filter) {
                 RestartingCursor.install(filter);
-            } else if (part instanceof Select select && select.getForUpdate() != null && select.getFetch() == null) {
-                // Our indexes let a locking query use their order, so that it locks no rows beyond its limit. Without a
-                // limit it sorts its result, because a row may have changed before it was locked.
-                H2Fields.SORTED_BY_INDEX.set(select, 0);
             }
-            isIncomplete[0] |= part instanceof RecursiveIndex recursion && recursion.getQuery() == null;
+            sortLockedRows(part);
+            isIncomplete[0] |= (part instanceof RecursiveIndex recursion && recursion.getQuery() == null)
+                    || (part instanceof Select select && select.getTopTableFilter() == null);
         });
         return isIncomplete[0];
+    }
+
+    /**
+     * Our indexes let a locking query use their order, so that it locks no rows beyond its limit. Without a limit it sorts its result,
+     * because a row may have changed before it was locked.
+     */
+    static void sortLockedRows(Object part) {
+        if (part instanceof Select select
+                && select.getForUpdate() != null
+                && (select.getFetch() == null || select.isFetchPercent())) {
+            H2Fields.SORTED_BY_INDEX.set(select, 0);
+        }
     }
 
     /** Returns the query that has the rows of the statement, or null. */
@@ -102,13 +118,24 @@ public final class PlanState {
         });
     }
 
-    private static void forgetResult(Query query) {
+    /** Returns the queries of a plan that read a table, also through views. */
+    static List<Query> queriesOf(Prepared statement, Table table) {
+        List<Query> found = new ArrayList<>();
+        CommandTree.visitPlan(statement, part -> {
+            if (part instanceof Query query && CommandTree.any(query, each -> each == table)) {
+                found.add(query);
+            }
+        });
+        return found;
+    }
+
+    static void forgetResult(Query query) {
         if (query instanceof SelectUnion union) {
             forgetResult(union.getLeft());
             forgetResult(union.getRight());
         }
-        H2Fields.LAST_RESULT.set(query, null);
-        H2Fields.LAST_EXISTS.set(query, null);
+        LAST_RESULT.set(query, (ResultInterface) null);
+        LAST_EXISTS.set(query, (Boolean) null);
     }
 
     /**

@@ -74,7 +74,10 @@ public final class QueryStreams {
 
     /** Eager subqueries also run only once, because H2 reuses no result of a lazy query. */
     private List<Query> keepOthersEager(Query query) {
-        stream(query);
+        // Rows can be locked only while their statement runs.
+        if (!outlivesStatement || queries.stream().allMatch(each -> each.getForUpdate() == null)) {
+            stream(query);
+        }
         queries.removeIf(Query::isNeverLazy);
         queries.forEach(each -> each.setNeverLazy(true));
         return queries;

@@ -52,8 +52,14 @@ public final class RunningCommand {
 
     private boolean hasRead;
     private final List<Table> written = new ArrayList<>(0);
-    /** Whether its queries read a table that its functions have written. */
-    private boolean readsWritten;
+    /** Its queries that read a table which its functions or triggers have written, and see these writes. */
+    private final List<Query> readers = new ArrayList<>(0);
+
+    /** Whether it has a locking query, and a part that H2 plans only when it runs. */
+    boolean locksLate;
+
+    /** Null before the first call of {@link #locksRows}. */
+    private Boolean locksRows;
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
@@ -191,6 +197,22 @@ public final class RunningCommand {
         return session != null && outer != null && outer.session == session;
     }
 
+    /** Returns whether the statement has a query with FOR UPDATE. */
+    public boolean locksRows() {
+        if (locksRows == null) {
+            locksRows = CommandTree.any(statement, part -> part instanceof Query query && query.getForUpdate() != null);
+        }
+        return locksRows;
+    }
+
+    /** Called before H2 runs a query of a table. */
+    public static void queryBegins(SessionLocal session) {
+        RunningCommand running = of(session);
+        if (running != null && running.locksLate) {
+            CommandTree.visitPlan(running.statement, PlanState::sortLockedRows);
+        }
+    }
+
     /** Returns true once, at the first access of the statement to the key space. */
     public boolean beginsToRead() {
         boolean begins = !hasRead;
@@ -253,13 +275,12 @@ public final class RunningCommand {
         for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
             if (!each.written.contains(table)) {
                 each.written.add(table);
-                each.readsWritten |= each.scope == null && CommandTree.any(each.statement, part -> part == table);
+                if (each.scope == null) {
+                    each.readers.addAll(PlanState.queriesOf(each.statement, table));
+                }
             }
-            if (each.readsWritten && each.scope == null) {
-                each.dataId = session.getDatabase().getNextModificationDataId();
-            }
+            each.readers.forEach(PlanState::forgetResult);
         }
-        limitReuse();
     }
 
     /** Returns the position in the write buffer up to which a read of the table sees writes, or -1 for all. */

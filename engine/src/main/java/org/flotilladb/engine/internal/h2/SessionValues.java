@@ -38,6 +38,10 @@ public final class SessionValues {
             }
         }
         H2Fields.CURRENT_SEQUENCE_VALUES.set(session, ofSequences);
+        restoreIdentity();
+    }
+
+    public void restoreIdentity() {
         session.setLastIdentity(lastIdentity);
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.invoke.VarHandle;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionMode.Isolation;
@@ -9,7 +10,14 @@ import org.h2.engine.SessionLocal;
  * Derives the isolation and the timeouts of a session's next key space transaction from the settings of H2's session.
  */
 public final class TransactionModes {
+    private static final VarHandle SAVEPOINTS = H2Fields.SAVEPOINTS.handle(SessionLocal.class);
+
     private TransactionModes() {}
+
+    /** Returns whether the transaction has set a savepoint. H2 keeps a released one, too. */
+    public static boolean hasSavepoints(SessionLocal session) {
+        return SAVEPOINTS.get(session) != null;
+    }
 
     public static TransactionMode of(SessionLocal session, Staleness staleness) {
         TransactionMode mode = of(session, isolation(session));

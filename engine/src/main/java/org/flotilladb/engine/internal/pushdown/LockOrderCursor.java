@@ -56,6 +56,7 @@ final class LockOrderCursor extends PushdownCursor {
                 && select.getFetch() != null
                 && select.getSortOrder() != null
                 && !select.isWithTies()
+                && !select.isFetchPercent()
                 && ((List<?>) H2Fields.TOP_FILTERS.get(select)).stream().allMatch(each -> isOurs((TableFilter) each))
                 && isRepeatable(select.getCondition())
                 && select.getExpressions().stream().allMatch(LockOrderCursor::isRepeatable);

@@ -26,6 +26,7 @@ import org.flotilladb.engine.internal.h2.PreparedPlans;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.SessionUser;
@@ -297,7 +298,7 @@ public final class FlotillaSession implements MovableSession {
                 ? connection.hadTransaction()
                 : connection.isTransactionOpen()
                         || (!h2.getAutoCommit()
-                                && (H2Fields.SAVEPOINTS.get(h2) != null || H2Fields.ENDS_WITH_TRANSACTION.isSet(h2)));
+                                && (TransactionModes.hasSavepoints(h2) || H2Fields.ENDS_WITH_TRANSACTION.isSet(h2)));
     }
 
     @Override

@@ -5,7 +5,6 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;
@@ -177,7 +176,7 @@ final class MirrorConnection {
                         || !TransactionModes.readsCommitted(session)
                         || session.hasPendingTransaction()
                         || session.isLazyQueryExecution()
-                        || H2Fields.SAVEPOINTS.get(session) != null);
+                        || TransactionModes.hasSavepoints(session));
     }
 
     void statementEnded() {

@@ -92,8 +92,13 @@ final class StatementRunner {
      */
     <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
         StatementDescription statement = known.description();
-        boolean usesValues =
-                statement.runsCode() || statement.has(Trait.READS_SESSION) || statement.kind() == Kind.OTHER;
+        // In some modes the last identity is that of the last inserted row, whose key may not be checked yet.
+        boolean setsIdentity =
+                statement.has(Trait.ONLY_INSERTS) && connection.session().getMode().takeInsertedIdentity;
+        boolean usesValues = setsIdentity
+                || statement.runsCode()
+                || statement.has(Trait.READS_SESSION)
+                || statement.kind() == Kind.OTHER;
         valuesBefore = usesValues ? new SessionValues(connection.session()) : null;
         if (batch != Batch.NONE && !BatchExecutor.suits(known)) {
             throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "the items must run one by one");
@@ -106,6 +111,18 @@ final class StatementRunner {
         } else if (statement.has(Trait.ONLY_INSERTS)) {
             connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits && !statement.runsCode());
         }
+        try {
+            return withTemporaries(sql, known, work);
+        } catch (SQLException e) {
+            if (setsIdentity) {
+                valuesBefore.restoreIdentity();
+            }
+            throw e;
+        }
+    }
+
+    private <T> T withTemporaries(String sql, Known known, SqlWork<T> work) throws SQLException {
+        StatementDescription statement = known.description();
         if (!connection.usesTemporaries() && !statement.usesGlobalTemporaries()) {
             return withSequences(sql, known, work);
         }
@@ -202,7 +219,9 @@ final class StatementRunner {
         KeyLocks locks = connection.state().locks();
         locks.waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
         locks.statementBegins(
-                statement.has(Trait.WRITES_BY_KEY), statement.has(Trait.WRITES_PLAINLY) && !statement.runsCode());
+                statement.has(Trait.WRITES_BY_KEY),
+                statement.has(Trait.WRITES_PLAINLY) && !statement.runsCode(),
+                statement.kind() == Kind.OTHER);
         boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
         if (!session.getAutoCommit()) {
             return writesInQuery ? withSavepoint(work) : work.run(connection.h2());

@@ -57,6 +57,7 @@ public final class KeyLocks {
     /** Whether the next look-up by row number may be that of the row which the statement writes. */
     private boolean writesByKey;
 
+    private boolean isOfUnknownParts;
     private boolean isReading;
     /** The row that was locked with its read, or null. */
     private Row lockedRow;
@@ -81,19 +82,23 @@ public final class KeyLocks {
 
     /**
      * H2 locks rows for a query only if the query is FOR UPDATE. NOWAIT and SKIP LOCKED need the locks also under
-     * autocommit.
+     * autocommit, and so does a locking subquery.
      */
-    static boolean isForUpdate(SessionLocal session) {
+    boolean isForUpdate(SessionLocal session) {
         RunningCommand running = RunningCommand.of(session);
-        return running != null && running.statement().isQuery();
+        return running != null
+                && (running.statement().isQuery()
+                        || (isOfUnknownParts && state.definition() == null && running.locksRows()));
     }
 
     /**
      * @param byKey whether the only condition of the statement compares a column with a value
      * @param readsOnlyItsRows whether its writes depend only on the rows that it writes. Otherwise a statement in autocommit mode must run
      *     again after a conflict, because its other reads would be older than the locked row
+     * @param hasUnknownParts whether the text may run several statements, or one that is no query or write
      */
-    public void statementBegins(boolean byKey, boolean readsOnlyItsRows) {
+    public void statementBegins(boolean byKey, boolean readsOnlyItsRows, boolean hasUnknownParts) {
+        isOfUnknownParts = hasUnknownParts;
         writesByKey = byKey && grouping != Grouping.BATCH;
         isReading = false;
         lockedRow = null;

@@ -288,7 +288,8 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
-            if (!state(session).locks().needsLock(session, row) && !KeyLocks.isForUpdate(session)) {
+            if (!state(session).locks().needsLock(session, row)
+                    && !state(session).locks().isForUpdate(session)) {
                 return asWritten(session, row);
             }
             if (KeyLocks.locksRows(session)) {
@@ -357,12 +358,17 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     /** Called by H2 at the beginning and at the end of each statement that changes rows, and before queries. */
     @Override
     public void fire(SessionLocal session, int type, boolean beforeAction) {
+        if (type == Trigger.SELECT) {
+            RunningCommand.queryBegins(session);
+            super.fire(session, type, beforeAction);
+            return;
+        }
         InsertChecks checks = state(session).checks();
         if (type == Trigger.INSERT && !beforeAction) {
             checks.ends(session, this);
             CopiedDefinitions.filled(this);
         }
-        RunningCommand running = physicalId != 0 && type != Trigger.SELECT ? RunningCommand.of(session) : null;
+        RunningCommand running = physicalId != 0 ? RunningCommand.of(session) : null;
         if (running != null && !beforeAction) {
             running.changeEnds(this);
             state(session).changeEnds();
