@@ -27,16 +27,17 @@ public class LockedOrderTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "INSERT INTO ranking %s",
-                "INSERT INTO ranking SELECT * FROM (%s)",
-                "INSERT INTO ranking SELECT * FROM UNNEST(ARRAY(%s))",
-                "SELECT * FROM FINAL TABLE (INSERT INTO ranking %s)",
-                "SET @prices = ARRAY(%s); INSERT INTO ranking SELECT * FROM UNNEST(CAST(@prices AS INT ARRAY))",
-                "INSERT INTO ranking WITH RECURSIVE r(a) AS (SELECT ARRAY(%s) UNION ALL SELECT a FROM r WHERE FALSE)"
+                "INSERT INTO ranking %s FOR UPDATE",
+                "INSERT INTO ranking %s FETCH FIRST 100 PERCENT ROWS ONLY FOR UPDATE",
+                "INSERT INTO ranking SELECT * FROM (%s FOR UPDATE)",
+                "INSERT INTO ranking SELECT * FROM UNNEST(ARRAY(%s FOR UPDATE))",
+                "SELECT * FROM FINAL TABLE (INSERT INTO ranking %s FOR UPDATE)",
+                "SET @prices = ARRAY(%s FOR UPDATE); INSERT INTO ranking SELECT * FROM UNNEST(CAST(@prices AS INT ARRAY))",
+                "INSERT INTO ranking WITH RECURSIVE r(a) AS (SELECT ARRAY(%s FOR UPDATE) UNION ALL SELECT a FROM r WHERE FALSE)"
                         + " SELECT a[x] FROM r, SYSTEM_RANGE(1, 3)",
-                "MERGE INTO ranking KEY (price) %s",
-                "MERGE INTO ranking USING (%s) b ON ranking.price = b.price WHEN NOT MATCHED THEN INSERT VALUES (b.price)",
-                "DROP TABLE ranking; CREATE TABLE ranking AS %s"
+                "MERGE INTO ranking KEY (price) %s FOR UPDATE",
+                "MERGE INTO ranking USING (%s FOR UPDATE) b ON ranking.price = b.price WHEN NOT MATCHED THEN INSERT VALUES (b.price)",
+                "DROP TABLE ranking; CREATE TABLE ranking AS %s FOR UPDATE"
             })
     void rowThatHasChangedBeforeItsLockHasItsNewPlace(String copy) throws SQLException {
         try (SqlFixture fixture = new SqlFixture()) {
@@ -49,7 +50,7 @@ public class LockedOrderTest {
                     "CREATE ALIAS outbid FOR '" + getClass().getName() + ".outbid'",
                     "SET AUTOCOMMIT OFF");
             OTHER.set(fixture.session());
-            run(session, copy.formatted("SELECT price FROM bids WHERE outbid(price) ORDER BY price FOR UPDATE"));
+            run(session, copy.formatted("SELECT price FROM bids WHERE outbid(price) ORDER BY price"));
             check(session, "SELECT price FROM ranking ORDER BY _ROWID_", "20;30;99");
         }
     }

@@ -64,6 +64,23 @@ class SecondRunTest {
     }
 
     @Test
+    void statementThatRunsAgainOnANewerCatalogStaysInTheTransactionOfBegin() throws SQLException {
+        run(session, "BEGIN", "SELECT * FROM t", "SAVEPOINT keeps_catalog");
+        run(fixture.session(), "ALTER TABLE t ADD added INT");
+        run(session, "UPDATE t SET n = 1", "ROLLBACK");
+        check(session, "SELECT SUM(n) FROM t", "0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SELECT * FROM t", "SET @n = 1"})
+    void savepointAsTextOutlastsAChangeOfAnotherTable(String first) throws SQLException {
+        run(session, "SET AUTOCOMMIT OFF", first, "SAVEPOINT early");
+        run(fixture.session(), "CREATE TABLE added (id INT)");
+        run(session, "UPDATE t SET n = 1", "ROLLBACK TO SAVEPOINT early");
+        check(session, "SELECT SUM(n) FROM t", "0");
+    }
+
+    @Test
     void duplicateAssignsItsVariableOnce() throws SQLException {
         assertEquals(
                 "23505",

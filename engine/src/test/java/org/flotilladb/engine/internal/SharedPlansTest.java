@@ -83,6 +83,18 @@ public class SharedPlansTest {
     }
 
     @Test
+    void lazyExecutionChangesNoStatementThatIsNoQuery() throws SQLException {
+        String twice = "FROM v WHERE id > (SELECT AVG(id) FROM v)";
+        run(
+                session,
+                "SET LAZY_QUERY_EXECUTION TRUE",
+                "SET @rows = (SELECT COUNT(*) " + twice + ")",
+                "EXECUTE IMMEDIATE 'INSERT INTO copied SELECT * " + twice + "'");
+        check(session, "SELECT @rows, COUNT(*) FROM copied", "150,150");
+        check(session, "CALL (SELECT COUNT(*) " + twice + ")", "150");
+    }
+
+    @Test
     void viewStreamsAgainAfterAStatementThatNamedItTwice() throws SQLException {
         run(session, "INSERT INTO copied SELECT id, (SELECT MAX(n) FROM v) FROM v");
         long before = Shortcut.STREAMED_VIEW.uses();

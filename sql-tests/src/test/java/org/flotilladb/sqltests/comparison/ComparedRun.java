@@ -252,7 +252,7 @@ final class ComparedRun implements AutoCloseable {
         totals.errors += isError ? 1 : 0;
     }
 
-    /** Also fills a table anew that has become too small or too large. */
+    /** Also refills a table that has become too small or too large. */
     private void compareRows(String table) {
         List<String> rows = same("SELECT id, a, b, s, @n FROM " + table + " ORDER BY 1, 2, 3, 4");
         if (!isError(rows) && (rows.size() < MAX_TABLE_ROWS / 4 || rows.size() > MAX_TABLE_ROWS)) {

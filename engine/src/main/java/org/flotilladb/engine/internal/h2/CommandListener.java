@@ -11,10 +11,10 @@ import org.h2.command.CommandContainer;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.DefineCommand;
-import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.ExecuteImmediate;
 import org.h2.command.dml.Insert;
 import org.h2.command.dml.NoOperation;
+import org.h2.command.dml.RunScriptCommand;
 import org.h2.command.dml.Set;
 import org.h2.command.dml.SetTypes;
 import org.h2.command.query.Query;
@@ -135,11 +135,17 @@ public final class CommandListener implements DatabaseEventListener {
             running.alsoOnEnd(QueryStreams.prepare(streamed));
             running.streams = true;
         }
-        if (running.streams != isLazy
-                && (statement instanceof DataChangeStatement || statement instanceof DefineCommand)) {
+        if (running.streams != isLazy && !maySetLaziness(statement)) {
             session.setLazyQueryExecution(running.streams);
             running.alsoOnEnd(() -> session.setLazyQueryExecution(isLazy));
         }
+    }
+
+    private static boolean maySetLaziness(Prepared statement) {
+        return statement instanceof ExecuteImmediate
+                || statement instanceof RunScriptCommand
+                || (statement instanceof Set
+                        && H2Fields.SETTING_TYPE.get(statement).equals(SetTypes.LAZY_QUERY_EXECUTION));
     }
 
     /** H2 keeps plans after REVOKE and CREATE TRIGGER, and the plans of views even after DROP INDEX. */
@@ -160,10 +166,10 @@ public final class CommandListener implements DatabaseEventListener {
         if (computed.isQuery()) {
             throw DbException.get(ErrorCode.SYNTAX_ERROR_2, text, "<not a query>");
         }
-        return RunningCommand.run(
-                session,
-                computed,
-                () -> computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update());
+        return RunningCommand.run(session, computed, () -> {
+            chooseStreams(session, RunningCommand.innermost());
+            return computed instanceof ExecuteImmediate ? runComputed(session, computed) : computed.update();
+        });
     }
 
     /** Lets a command run other work this time. H2 reads the statement of the command after it has called the listener. */

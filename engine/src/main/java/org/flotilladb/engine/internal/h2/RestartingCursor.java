@@ -9,7 +9,7 @@ import org.h2.index.IndexCursor;
 import org.h2.table.TableFilter;
 
 /**
- * A cursor of H2 whose searches begin anew. For IN, H2's own would first continue the last search if that has ended early, and return its
+ * A cursor of H2 whose searches start at their first row. For IN, H2's own would first continue the last search if that has ended early, and return its
  * rows twice. Used by the thread of the session.
  */
 public class RestartingCursor extends IndexCursor {

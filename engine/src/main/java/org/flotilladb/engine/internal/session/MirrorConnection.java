@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;
@@ -166,8 +167,8 @@ final class MirrorConnection {
     }
 
     /**
-     * Returns whether an open transaction keeps the session on its mirror. One that has only read under READ COMMITTED does not: nobody
-     * notices if it begins again, unless it has savepoints or lazy results.
+     * Returns whether an open transaction keeps the session on its mirror. One that has only read under READ COMMITTED does not: the
+     * application cannot notice that it begins again, unless it has savepoints or lazy results.
      */
     boolean keepsMirror() {
         SessionState state = state();
@@ -230,6 +231,15 @@ final class MirrorConnection {
         transactionEnded();
         reconnectIfClosed();
         h2.rollback();
+    }
+
+    /** Rolls back a transaction that the application continues. H2 would switch autocommit on again after BEGIN. */
+    void beginAgain() throws SQLException {
+        boolean hasBegin = H2Fields.ENDS_WITH_TRANSACTION.isSet(session);
+        h2.rollback();
+        if (hasBegin) {
+            session.begin();
+        }
     }
 
     // ---- moving to another mirror -----------------------------------------------------------------------------------

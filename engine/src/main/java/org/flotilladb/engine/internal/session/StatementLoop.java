@@ -245,6 +245,10 @@ final class StatementLoop<T> {
         T result = runner.run(sql, known, work, attempt.single && failures == 0);
         attempt.state.confirm();
         attempt.state.statementEnds(h2(), true);
+        if (description.kind() == Kind.OTHER && !state().inTransaction() && TransactionModes.hasSavepoints(h2())) {
+            // A savepoint belongs to H2's session, so a transaction must keep the session on this mirror.
+            state().transaction(h2());
+        }
         connection.namedStatements().ran(sql, description);
         if (attempt.pass.defines() && mirror().closedByH2()) {
             throw SqlErrorConverter.shutDown();
@@ -355,7 +359,7 @@ final class StatementLoop<T> {
                 && !h2().hasPendingTransaction()
                 && (attempt.first || TransactionModes.readsCommitted(h2()))) {
             // The transaction has only read, and needs no snapshot. It can begin again with the newer catalog.
-            connection.h2().rollback();
+            connection.beginAgain();
         }
         boolean undone = attempt.alone && !state.inTransaction() && !attempt.hasCommitted();
         if (!undone || !canRunAgain(e, attempt.single)) {
