@@ -31,6 +31,9 @@ class FlotillaStatement implements Statement {
     private final List<String> batch = new ArrayList<>();
     private Statement delegate;
     private Connection madeOn;
+    /** Null unless this is a prepared statement or call. */
+    private String preparedSql;
+
     private int queryTimeoutSeconds;
     private long maxRows;
     private int fetchSize;
@@ -54,7 +57,18 @@ class FlotillaStatement implements Statement {
     final Statement h2() throws SQLException {
         checkOpen();
         // The session keeps only its last few previous connections open.
-        return delegate == null || madeOn.isClosed() ? on(connection.session().connection()) : delegate;
+        if (delegate != null && !madeOn.isClosed()) {
+            return delegate;
+        }
+        try {
+            return on(connection.session().connection());
+        } catch (SQLException e) {
+            if (preparedSql == null) {
+                throw e;
+            }
+            // The mirror of the session may lack a table or a right that the newest catalog has.
+            return prepare(preparedSql);
+        }
     }
 
     /** Returns the statement of H2 on this connection. Creates it again if it belongs to another one. */
@@ -102,6 +116,7 @@ class FlotillaStatement implements Statement {
     /** Prepares the statement of H2. */
     final Statement prepare(String sql) throws SQLException {
         UnsupportedStatements.check(sql);
+        preparedSql = sql;
         return connection.prepare(this, sql, this::on);
     }
 

@@ -130,6 +130,24 @@ class CurrentCatalogTest {
         }
     }
 
+    /** The session closes its connection with the mirror of the statement after a few moves. */
+    @ParameterizedTest
+    @ValueSource(strings = {"CLIENT", "NODE"})
+    void oldPreparedStatementGetsARightThatItsSessionHasNotSeen(String place) throws SQLException {
+        try (Connection user = user(place);
+                PreparedStatement read = user.prepareStatement(READ + " WHERE id = ?")) {
+            read.setInt(1, 1);
+            assertTrue(read.executeQuery().next());
+            for (int i = 0; i < 5; i++) {
+                change("GRANT SELECT ON salaries TO reports", "REVOKE SELECT ON salaries FROM reports");
+                assertEquals("90096", error(user, READ));
+            }
+            change("GRANT SELECT ON salaries TO reports");
+            read.setInt(1, 1);
+            assertTrue(read.executeQuery().next());
+        }
+    }
+
     @Test
     void savepointOutlastsAChangeOfTheCatalog() throws SQLException {
         try (Connection user = user("CLIENT")) {
