@@ -149,8 +149,16 @@ public final class StatementGrammar {
                 List.of(
                         new Change("DROP INDEX IF EXISTS further", "v2"),
                         new Change("CREATE INDEX further ON " + table + " (b, s)", "v1"));
-            default -> List.of(new Change(view(position), VIEWS.get(position).sql()));
+            default -> replace(position);
         };
+    }
+
+    /** H2 would keep the old types in a view that uses the replaced one in a WITH clause. */
+    private List<Change> replace(int position) {
+        StringBuilder sql = new StringBuilder(view(position));
+        VIEWS.subList(position + 1, VIEWS.size())
+                .forEach(later -> sql.append("; ALTER VIEW " + later.sql() + " RECOMPILE"));
+        return List.of(new Change(sql.toString(), VIEWS.get(position).sql()));
     }
 
     Generated next() {
