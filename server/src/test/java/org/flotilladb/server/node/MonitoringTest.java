@@ -186,6 +186,7 @@ class MonitoringTest {
             recording.dump(file);
         }
         RecordedEvent event = RecordingFile.readAllEvents(file).stream()
+                .filter(each -> each.getEventType().getName().equals("org.flotilladb.Statement"))
                 .filter(each -> each.getString("statement").contains("recorded"))
                 .findAny()
                 .orElseThrow();
