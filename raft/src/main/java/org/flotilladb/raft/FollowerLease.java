@@ -31,6 +31,10 @@ final class FollowerLease {
     private long heardIndex;
 
     private long heardAsOfNs;
+    /** The lease before the renewals whose index the log has not reached. */
+    private long formerUntilNs = NONE;
+
+    private long formerStartNs;
 
     private record Request(long requestNumber, long requestedNs) {}
 
@@ -53,12 +57,20 @@ final class FollowerLease {
     /** See {@link RawNode#replicaLeaseUntilNs}. */
     long untilNs() {
         boolean usable = node.role == Role.FOLLOWER && node.log.applied() >= fromIndex && !node.log.isPausedByUser();
-        return usable ? untilNs : NONE;
+        if (!usable || untilNs == NONE) {
+            return NONE;
+        }
+        return hasGrantedEntries() ? untilNs : formerUntilNs;
+    }
+
+    /** A renewal counts only then. So no entry stays unknown to a lease holder for longer than one lease. */
+    private boolean hasGrantedEntries() {
+        return node.log.lastIndex() >= heardIndex;
     }
 
     /** See {@link RawNode#replicaLeaseStartNs}. */
     long startNs() {
-        return startNs;
+        return hasGrantedEntries() ? startNs : formerStartNs;
     }
 
     long heardIndex() {
@@ -113,6 +125,10 @@ final class FollowerLease {
             return;
         }
         long requestedNs = requests.poll().requestedNs;
+        if (hasGrantedEntries() || node.nowNs >= untilNs) {
+            formerUntilNs = untilNs;
+            formerStartNs = startNs;
+        }
         heardIndex = grant.index();
         heardAsOfNs = requestedNs;
         long endsNs = requestedNs + grant.durationNs() - node.config.marginNs;

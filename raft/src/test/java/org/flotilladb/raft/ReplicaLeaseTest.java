@@ -64,6 +64,19 @@ class ReplicaLeaseTest {
     }
 
     @Test
+    void leaseIsNotRenewedWhileAnUncommittedEntryIsMissing() throws Exception {
+        RaftTestGroup group = withHolder();
+        group.filter(message -> message.entries().isEmpty());
+        group.node(1).propose(new byte[1]);
+        group.ticks(12);
+        assertTrue(group.nowNs < group.node(1).leaseUntilNs(), "the heartbeats pass");
+        assertFalse(holds(group, 3));
+        group.filter(message -> true);
+        group.ticks(4);
+        assertTrue(holds(group, 3));
+    }
+
+    @Test
     void leaseEndsBeforeLeaderLease() {
         RaftTestGroup group = withHolder();
         assertTrue(group.node(3).replicaLeaseUntilNs() <= group.node(1).leaseUntilNs());
