@@ -51,8 +51,11 @@ public final class ClusterVersion {
     /** Requests for the sessions of other processes, and for the lock waits of a Store. */
     public static final int INQUIRIES = 6;
 
+    /** Leases of processes, copies of row locks in the log, and commits that name their guards. */
+    public static final int LASTING_LOCKS = 7;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 6;
+    public static final int HIGHEST = 7;
 
     private ClusterVersion() {}
 }

@@ -1,5 +1,7 @@
 package org.flotilladb.proto;
 
+import java.util.function.BooleanSupplier;
+
 /** The receiving side of a {@link MessageTransport}. Called on transport threads; must not block. */
 public interface MessageHandler {
 
@@ -17,6 +19,15 @@ public interface MessageHandler {
 
     /** A request. The handler must call the responder exactly once, at any time and on any thread. */
     void onRequest(Envelope request, Responder responder);
+
+    /**
+     * A request from a transport that has connections.
+     *
+     * @param isConnected whether the connection of the sender is still open; for any thread, at any later time
+     */
+    default void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
+        onRequest(request, responder);
+    }
 
     /** Returns the handler for the requests of one accepted connection. */
     default MessageHandler forConnection(AccessRights rights) {

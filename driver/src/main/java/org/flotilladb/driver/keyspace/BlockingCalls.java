@@ -147,6 +147,7 @@ public final class BlockingCalls {
             KeySpaceException.Kind kind = switch (client.kind()) {
                 // In both cases nothing was committed and the transaction must be repeated, which is SQLState 40001.
                 case CONFLICT, TOO_OLD -> KeySpaceException.Kind.CONFLICT;
+                case LOCK_LOST -> KeySpaceException.Kind.LOCK_LOST;
                 case STALE_SCHEMA -> KeySpaceException.Kind.STALE_SCHEMA;
                 case READ_AGAIN -> KeySpaceException.Kind.READ_AGAIN;
                 case UNCONFIRMED -> KeySpaceException.Kind.UNCONFIRMED;

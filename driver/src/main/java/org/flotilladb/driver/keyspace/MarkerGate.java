@@ -34,6 +34,7 @@ public final class MarkerGate implements CommitGate {
     }
 
     private final CommitMarkers markers;
+    private final HostedGuards guards;
     private final String address;
     private final Announcements client;
     private final byte[] suffix = new byte[SUFFIX_BYTES];
@@ -56,6 +57,7 @@ public final class MarkerGate implements CommitGate {
         this.markers = new CommitMarkers(keySpace.client());
         this.address = keySpace.client().localAddress();
         this.client = client;
+        this.guards = new HostedGuards(keySpace);
         RANDOM.nextBytes(suffix);
     }
 
@@ -78,6 +80,15 @@ public final class MarkerGate implements CommitGate {
             usedTicket = ticket;
             ticket = null;
         }
+    }
+
+    public HostedGuards guards() {
+        return guards;
+    }
+
+    @Override
+    public void joinApplication(KeyTransaction transaction) {
+        guards.join(((RegionKeyTransaction) transaction).transaction());
     }
 
     @Override

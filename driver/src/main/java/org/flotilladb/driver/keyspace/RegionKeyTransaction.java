@@ -329,6 +329,24 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public byte[] lockForUpdate(byte[] key, long waitMs) {
+        scope.requireWrite(key);
+        requireTimestamp();
+        return lockCall(() ->
+                transaction.lockForUpdate(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs, Thread.currentThread()));
+    }
+
+    @Override
+    public void secureLocks() {
+        BlockingCalls.await(transaction.copyGuardLocks());
+    }
+
+    @Override
+    public void joinApplication() {
+        transaction.join(transaction.client().guards());
+    }
+
+    @Override
     public LockedValue lockIfPresent(byte[] key, long waitMs) {
         requireTimestamp();
         LockedRow row = lockCall(() -> transaction.lockIfPresent(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs));
@@ -388,8 +406,8 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     private Void awaitCommit() {
-        return BlockingCalls.awaitOutcome(
-                mode.explicit() ? transaction.commit() : transaction.commit(mode.lockTimeoutMs()));
+        long lockWaitMs = mode.explicit() ? transaction.client().operationTimeoutMs() : mode.lockTimeoutMs();
+        return BlockingCalls.awaitOutcome(transaction.commit(lockWaitMs, Thread.currentThread()));
     }
 
     /** A cancellation cannot end a commit, but its wait for the locks of others. */

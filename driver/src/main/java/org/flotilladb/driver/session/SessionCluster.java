@@ -26,6 +26,9 @@ import org.flotilladb.proto.SessionAction;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.StatementShape;
 import org.flotilladb.proto.netty.ClientSecurity;
+import org.flotilladb.region.client.guard.LockGuards;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.system.SystemClock;
 import org.jspecify.annotations.Nullable;
 
 /** What the sessions with the same URL and credentials share: connections, and what they know of nodes and statements. Thread-safe. */
@@ -61,6 +64,7 @@ public final class SessionCluster implements AutoCloseable {
 
     private final ClusterNetwork network;
     private final List<String> hosts;
+    private final LockGuards guards;
     private final Map<String, NodeState> nodes = new ConcurrentHashMap<>();
     private final AtomicLong sessionIds = new AtomicLong();
     private final AtomicLong failures = new AtomicLong();
@@ -78,6 +82,7 @@ public final class SessionCluster implements AutoCloseable {
     public SessionCluster(List<String> hosts, ClientSecurity security, long timeoutMs) throws SQLException {
         this.network = ClusterNetwork.open(security);
         this.hosts = hosts;
+        this.guards = new LockGuards(new SystemClock(), network.scheduler(), FailPoints.OFF);
         this.preferred = hosts.get(0);
         try {
             network.checkHosts(hosts, timeoutMs);
@@ -115,6 +120,10 @@ public final class SessionCluster implements AutoCloseable {
                                 .toList(),
                         HealthCheck.TIMEOUT_MS)
                 .health();
+    }
+
+    LockGuards guards() {
+        return guards;
     }
 
     long nextSessionId() {

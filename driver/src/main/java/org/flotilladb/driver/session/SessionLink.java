@@ -68,6 +68,7 @@ final class SessionLink {
     private record Place(String address, long id) {}
 
     private final SessionCluster cluster;
+    private final SessionGuard guard;
     private final long timeoutMs;
     private final ReentrantLock lock = new ReentrantLock();
     private OpenSession login;
@@ -97,6 +98,7 @@ final class SessionLink {
     /** @param timeoutMs how long an operation looks for a node */
     SessionLink(SessionCluster cluster, OpenSession login, long firstTimeoutMs, long timeoutMs) throws SQLException {
         this.cluster = cluster;
+        this.guard = new SessionGuard(cluster.guards());
         this.login = login;
         this.timeoutMs = timeoutMs;
         try {
@@ -235,6 +237,7 @@ final class SessionLink {
             newAutoCommit = autoCommitBetweenTransactions;
         }
         inTransaction = false;
+        guard.close();
     }
 
     /** One attempt to run an operation at the present node. */
@@ -283,6 +286,7 @@ final class SessionLink {
             if (!inTransaction) {
                 autoCommitBetweenTransactions = autoCommit();
             }
+            guard.protect(request, inTransaction);
             transfers.attemptBegins();
             SessionResponse response = exchange(request);
             while (response != null && isQuestion(response)) {
@@ -291,7 +295,7 @@ final class SessionLink {
             if (response == null) {
                 return null;
             }
-            learn(response);
+            learn(response, at);
             newAutoCommit = null;
             newIsolation = null;
             String state = response.getFailure().getState();
@@ -342,6 +346,7 @@ final class SessionLink {
                 return response;
             }
             place = null;
+            guard.lose();
             isTerminated = response.getIsTerminated();
             whyLost = failure == null ? response.getGone() + response.getInterrupted() : failure.message();
             wasReceived |= failure == null
@@ -425,12 +430,14 @@ final class SessionLink {
         return response;
     }
 
-    private void learn(SessionResponse response) {
+    private void learn(SessionResponse response, Place at) {
         snapshot = response.hasSnapshot() ? response.getSnapshot() : snapshot;
         marker = response.hasMarker() ? response.getMarker() : marker;
         ticket = response.hasTicket() ? response.getTicket() : ticket;
         inTransaction = response.getInTransaction();
         betterNode = response.getBetterNode();
+
+        guard.learn(response, startTs -> send(at, SessionAction.SESSION_COPY_LOCKS, startTs));
     }
 
     // ---- nodes -----------------------------------------------------------------------------------------------------
@@ -533,7 +540,7 @@ final class SessionLink {
                 .build();
         marker = ByteString.EMPTY;
         ticket = ByteString.EMPTY;
-        learn(response);
+        learn(response, next);
         cluster.opened(address, opened.getNodesList());
         return reply;
     }
@@ -555,6 +562,7 @@ final class SessionLink {
         Place former = place;
         place = null;
         whyLost = why;
+        guard.lose();
         if (former != null) {
             var unused = send(former, SessionAction.SESSION_CLOSE, 0);
         }
@@ -572,6 +580,7 @@ final class SessionLink {
     /** Waits briefly for the node, so that the locks of an open transaction are free on return. */
     void close() {
         closed = true;
+        guard.close();
         Place former = place;
         place = null;
         if (former != null) {

@@ -9,6 +9,9 @@ public interface CommitGate {
     /** Called for each transaction of the user, before it takes a timestamp. */
     void begins(KeyTransaction transaction);
 
+    /** Replaces {@link KeyTransaction#joinApplication}. Called for the transactions of DDL statements, too. */
+    void joinApplication(KeyTransaction transaction);
+
     /** A single INSERT, UPDATE, DELETE or MERGE in autocommit mode has returned its result by now. */
     void beforeCommit(KeyTransaction transaction);
 

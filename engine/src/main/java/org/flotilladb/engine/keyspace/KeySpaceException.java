@@ -65,6 +65,8 @@ public final class KeySpaceException extends RuntimeException {
          * and can be run again.
          */
         CONFLICT("40001", ErrorCode.DEADLOCK_1),
+        /** A lock of FOR UPDATE that protected the commit has ended early. Only the application may run the transaction again. */
+        LOCK_LOST("40001", ErrorCode.DEADLOCK_1),
         /** A lock was not released within the lock timeout. */
         LOCK_TIMEOUT("HYT00", ErrorCode.LOCK_TIMEOUT_1),
         /** The cluster was unreachable until the deadline. The transaction was not committed. */

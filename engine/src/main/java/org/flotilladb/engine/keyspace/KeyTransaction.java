@@ -199,6 +199,17 @@ public interface KeyTransaction {
     /** Like {@link #lock(byte[])}, but waits at most {@code waitMs}; negative: the transaction's own lock timeout. */
     byte[] lock(byte[] key, long waitMs);
 
+    /** Like {@link #lock(byte[], long)}, for FOR UPDATE. The lock also protects the other transactions of the application. */
+    default byte[] lockForUpdate(byte[] key, long waitMs) {
+        return lock(key, waitMs);
+    }
+
+    /** Lets the locks of FOR UPDATE outlast the failure of a node from now on, and not only after 100 ms. Throws LOCK_LOST. */
+    default void secureLocks() {}
+
+    /** Marks a transaction of the application in this process, before its commit and its first lock of FOR UPDATE. */
+    default void joinApplication() {}
+
     /** @param isNewer whether the value may be newer than those that the statement reads */
     record LockedValue(byte[] value, boolean isNewer) {}
 

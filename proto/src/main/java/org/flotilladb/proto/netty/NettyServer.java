@@ -306,7 +306,7 @@ public final class NettyServer implements AutoCloseable {
             }
             AtomicBoolean answered = new AtomicBoolean();
             try {
-                handler.onRequest(frame.envelope(), response -> {
+                handler.onRequest(frame.envelope(), context.channel()::isActive, response -> {
                     if (answered.compareAndSet(false, true)) {
                         answer(context, frame.id(), response, sizeBytes);
                     }

@@ -7,7 +7,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.flotilladb.proto.Fence;
+import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RowReferences;
 import org.flotilladb.region.client.buffer.ReadSet;
@@ -15,6 +18,7 @@ import org.flotilladb.region.client.buffer.SchemaVersions;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.commit.CommitInput;
 import org.flotilladb.region.client.commit.TransactionCommitter;
+import org.flotilladb.region.client.guard.LockGuards;
 import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.read.TimestampReader;
@@ -54,6 +58,12 @@ public final class Transaction {
     private boolean registered;
 
     private final TransactionLocks locks;
+    /** Null unless locks of FOR UPDATE protect the commit. Set before the first statement. */
+    private TransactionGuard guard;
+
+    /** Null unless other nodes run sessions of the same application. */
+    private Supplier<CompletableFuture<List<Long>>> remoteGuards;
+
     /** Incremented by each new statement, so that a late timestamp of an earlier statement is recognized. */
     private long statementNumber;
 
@@ -130,6 +140,42 @@ public final class Transaction {
     /** Lets the commit end a wait for locks as after its timeout. It asks between two requests, on any thread. */
     public void giveUpLocksIf(BooleanSupplier condition) {
         givesUp = condition;
+    }
+
+    /**
+     * Lets the commit depend on the locks of FOR UPDATE that these guards have, and makes this transaction one of them with its
+     * own such locks. Called before the first statement. The locks of a database with one Store cannot be lost.
+     */
+    public void join(LockGuards process) {
+        LocalNode local = regions.environment().local();
+        if (guard == null && (local == null || LocalNode.isReached(local.address()))) {
+            guard = new TransactionGuard(process, regions, locks);
+        }
+    }
+
+    /** After {@link #join}: lets the commit also depend on the guards of an application in another process. */
+    public void relyOn(Supplier<CompletableFuture<List<Long>>> guards) {
+        remoteGuards = guards;
+    }
+
+    /** How many locks of FOR UPDATE can protect other transactions. Any thread that has seen {@link #join}. */
+    public long guardLocks() {
+        return guard == null || ended ? 0 : guard.lockCount();
+    }
+
+    /** Copies the locks of FOR UPDATE to the log now. Fails with LOCK_LOST. Any thread that has seen {@link #join}. */
+    public CompletableFuture<?> copyGuardLocks() {
+        return guard == null ? CompletableFuture.completedFuture(null) : guard.copyNow();
+    }
+
+    /** Requires this object's monitor. */
+    void guarded(byte[] key, LockGrant grant, Object thread) {
+        guard.locked(startTs, key, grant, thread);
+    }
+
+    /** Notes that the application will not know of the rollback. Its commits that rely on the locks then fail. Any thread. */
+    public void abandon() {
+        locks.abandon();
     }
 
     /** 0 unless writes were committed. Any thread. */
@@ -654,13 +700,24 @@ public final class Transaction {
         if (own != null && own.writes() && own.held()) {
             return CompletableFuture.completedFuture(own.value());
         }
-        return locks.lock(key, waitMs, false).thenApply(LockedRow::value);
+        return locks.lock(key, waitMs, false, null).thenApply(LockedRow::value);
+    }
+
+    /**
+     * Like {@link #lock}, for FOR UPDATE: the lock also protects the other commits of the {@link #join process}.
+     *
+     * @param thread identifies the caller. Its own commits are protected at once, the others after 100 ms
+     */
+    public CompletableFuture<byte[]> lockForUpdate(byte[] key, long waitMs, Object thread) {
+        return guard == null
+                ? lock(key, waitMs)
+                : locks.lock(key, waitMs, false, thread).thenApply(LockedRow::value);
     }
 
     /** Like {@link #lock}, in place of a read. Without a value in the result, the caller must read and lock as usual. */
     public CompletableFuture<LockedRow> lockIfPresent(byte[] key, long waitMs) {
         return locks.readsNewest() && buffer().get(key) == null
-                ? locks.lock(key, waitMs, true)
+                ? locks.lock(key, waitMs, true, null)
                 : CompletableFuture.completedFuture(new LockedRow(null, false));
     }
 
@@ -705,6 +762,15 @@ public final class Transaction {
      *     fails with LOCK_TIMEOUT
      */
     public CompletableFuture<Void> commit(long lockWaitMs) {
+        return commit(lockWaitMs, this);
+    }
+
+    /**
+     * As {@link #commit(long)}. It also fails with LOCK_LOST if a lock that protects it has ended early.
+     *
+     * @param thread as for {@link #lockForUpdate}
+     */
+    public CompletableFuture<Void> commit(long lockWaitMs, Object thread) {
         newest.end();
         locks.cancelWait();
         boolean hasTimestamp;
@@ -725,20 +791,39 @@ public final class Transaction {
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }
-        return timestampsForCommit()
+        CompletableFuture<List<Long>> guards = guardsForCommit(thread);
+        return guards.thenCompose(known -> timestampsForCommit())
                 .whenComplete((ts, failure) -> {
                     if (failure != null) {
                         buffer.giveBack();
                     }
                 })
-                .thenCompose(ts -> commitFrom(ts, lockWaitMs))
+                .thenCompose(ts -> commitFrom(ts, guards.join(), lockWaitMs))
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
                         late = null;
                     }
                     unregister();
                     locks.releaseAll(failure == null);
+                    if (guard != null) {
+                        guard.close(failure == null);
+                    }
                 });
+    }
+
+    private CompletableFuture<List<Long>> guardsForCommit(Object thread) {
+        if (guard == null) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        CompletableFuture<List<Long>> local = guard.forCommit(thread);
+        guard.end();
+        return remoteGuards == null
+                ? local
+                : local.thenCombine(
+                        remoteGuards.get(),
+                        (own, others) -> others.isEmpty()
+                                ? own
+                                : Stream.concat(own.stream(), others.stream()).toList());
     }
 
     /** Obtains the timestamps that the commit needs from the Placement Driver, and returns the start timestamp. */
@@ -762,16 +847,16 @@ public final class Transaction {
         }));
     }
 
-    private CompletableFuture<Void> commitFrom(long ts, long lockWaitMs) {
+    private CompletableFuture<Void> commitFrom(long ts, List<Long> guards, long lockWaitMs) {
         TransactionCommitter committer = new TransactionCommitter(
-                regions, client.resolver(), client.commits(), commitInput(ts), lockWaitMs, givesUp);
+                regions, client.resolver(), client.commits(), commitInput(ts, guards), lockWaitMs, givesUp);
         return committer.run().whenComplete((done, failure) -> {
             commitTs = committer.committedTs();
             committer.remaining().whenComplete((end, trouble) -> buffer.giveBack());
         });
     }
 
-    private synchronized CommitInput commitInput(long ts) {
+    private synchronized CommitInput commitInput(long ts, List<Long> guards) {
         return new CommitInput(
                 buffer,
                 readsToValidate(),
@@ -780,7 +865,9 @@ public final class Transaction {
                 startTs == 0 ? regions.nowNs() : startedNs,
                 highestReadTs,
                 freesSpace,
-                late == null ? null : late.request(null));
+                late == null ? null : late.request(null),
+                locks.owner(),
+                guards);
     }
 
     /** Ends the transaction without a commit. */
@@ -796,6 +883,9 @@ public final class Transaction {
         // A statement on another thread may have started a read since the first call.
         newest.end();
         unregister();
+        if (guard != null) {
+            guard.close(false);
+        }
         locks.releaseAll(false);
         buffer.giveBack();
     }

@@ -11,6 +11,7 @@ import org.flotilladb.region.client.buffer.TransactionMemory;
 import org.flotilladb.region.client.commit.CommitCounters;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
+import org.flotilladb.region.client.guard.LockGuards;
 import org.flotilladb.region.client.lock.LockResolver;
 import org.flotilladb.region.client.lock.SchemaFenceClient;
 import org.flotilladb.region.client.routing.PlacementClient;
@@ -27,6 +28,7 @@ public final class TransactionClient {
     private final LockResolver resolver;
     private final LockHeartbeater keeper;
     private final OpenTransactions open;
+    private final LockGuards guards;
     private final TransactionMemory memory = new TransactionMemory();
     private final CommitCounters commits;
 
@@ -35,6 +37,7 @@ public final class TransactionClient {
         regionClient = new RegionClient(settings, environment);
         resolver = new LockResolver(regionClient);
         keeper = new LockHeartbeater(regionClient);
+        guards = newGuards();
         open = new OpenTransactions(regionClient.placement(), environment);
     }
 
@@ -50,6 +53,17 @@ public final class TransactionClient {
     /** Starts a transaction without sending a request. */
     public Transaction begin(IsolationLevel isolation) {
         return new Transaction(this, isolation);
+    }
+
+    /** The guards of the application in this process. */
+    public LockGuards guards() {
+        return guards;
+    }
+
+    /** The guards of another application, or of one of its sessions. */
+    public LockGuards newGuards() {
+        return new LockGuards(
+                environment().clock(), environment().scheduler(), environment().failPoints());
     }
 
     /** Sets the client name that administrators see with a transaction that delays garbage collection. */
@@ -73,6 +87,10 @@ public final class TransactionClient {
      */
     public long oldestReadTs() {
         return open.oldestReadTs();
+    }
+
+    public long operationTimeoutMs() {
+        return regionClient.settings().operationTimeoutMs();
     }
 
     /** The monotonic clock of this process. */

@@ -8,11 +8,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyError;
+import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.LockKeysResponse;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.UnlockKeysRequest;
@@ -61,10 +65,16 @@ final class TransactionLocks {
     /** Whether the client sends heartbeats for these locks. */
     private boolean hasHeartbeats;
 
+    /** Null before the first request, and during the upgrade of a cluster. */
+    private volatile LockOwner owner;
+
     /** Whether the transaction was large at its last heartbeat. */
     private volatile boolean isLarge;
 
     private int largeBeats;
+
+    /** See {@link Transaction#abandon}. */
+    private volatile boolean isAbandoned;
 
     /**
      * One call of {@link #lock} or {@link #lockNew}. It requests its keys in parts, each from one Region. The first
@@ -80,6 +90,9 @@ final class TransactionLocks {
 
         /** Whether the call fails unless all keys are free, and as the statement has read them. */
         private volatile boolean ifUnchanged;
+
+        /** Null unless the lock is one of FOR UPDATE; then who takes it. */
+        private volatile Object guardingThread;
 
         /** Null unless the first request takes the timestamp of the statement. */
         private volatile LateStatement late;
@@ -139,11 +152,15 @@ final class TransactionLocks {
         this.keeper = transaction.client().keeper();
     }
 
-    /** @param ifPresent whether a key without a row stays unlocked; requires {@link #readsNewest} */
-    CompletableFuture<LockedRow> lock(byte[] key, long waitMs, boolean ifPresent) {
+    /**
+     * @param ifPresent whether a key without a row stays unlocked; requires {@link #readsNewest}
+     * @param guardingThread null unless the lock is one of FOR UPDATE
+     */
+    CompletableFuture<LockedRow> lock(byte[] key, long waitMs, boolean ifPresent, Object guardingThread) {
         Attempt attempt = begin(List.of(key), false, waitMs);
         attempt.readsNewest = readsNewest();
         attempt.ifPresent = ifPresent;
+        attempt.guardingThread = guardingThread;
         run(attempt);
         return attempt.result.thenApply(done -> new LockedRow(attempt.values.get(key), attempt.foundNewer));
     }
@@ -316,6 +333,7 @@ final class TransactionLocks {
             release(attempt.lastPart);
             return waitCancelled();
         }
+        keeper.lease().renewIfOld();
         resolver.deferred().sendIfLocked(part);
         long requestTimeoutMs = client.settings().requestTimeoutMs();
         long deadlineNs = Math.max(attempt.deadlineNs, nowNs) + requestTimeoutMs * 1_000_000L;
@@ -354,6 +372,7 @@ final class TransactionLocks {
         if (primary == null) {
             primary = part.get(0);
         }
+        startHeartbeats();
         attempt.lastPart = part;
         if (!attempt.inserts) {
             requested.addAll(part);
@@ -377,8 +396,11 @@ final class TransactionLocks {
     }
 
     private LockKeysRequest.Builder newRequest() {
-        return LockKeysRequest.newBuilder()
-                .setPrimary(ProtoBytes.wrap(primary))
+        LockKeysRequest.Builder request = LockKeysRequest.newBuilder();
+        if (owner != null) {
+            request.setOwner(owner);
+        }
+        return request.setPrimary(ProtoBytes.wrap(primary))
                 .setStartTs(transaction.startTs())
                 .setTtlMs(client.settings().lockTtlMs(isLarge));
     }
@@ -423,7 +445,6 @@ final class TransactionLocks {
         List<byte[]> unneeded = null;
         synchronized (transaction) {
             if (isWanted(attempt) && !changedSince) {
-                startHeartbeats();
                 if (changesSnapshot(response)) {
                     return CompletableFuture.failedFuture(LockErrors.changed(part, response.getNewestCommitTs()));
                 }
@@ -433,6 +454,9 @@ final class TransactionLocks {
                         transaction.noteNewestReads();
                     }
                     unneeded = noteLocks(attempt, part, lockTs, response);
+                    if (attempt.guardingThread != null && response.hasGrant()) {
+                        transaction.guarded(part.get(0), response.getGrant(), attempt.guardingThread);
+                    }
                     attempt.done += part.size();
                     isDone = attempt.isDone();
                 }
@@ -534,7 +558,52 @@ final class TransactionLocks {
         if (!hasHeartbeats) {
             hasHeartbeats = true;
             keeper.keep(transaction.startTs(), this);
+            owner = keeper.lease().owner();
         }
+    }
+
+    LockOwner owner() {
+        return owner;
+    }
+
+    /** Has locks copied to the log that one leader has granted. */
+    CompletableFuture<Void> copy(List<byte[]> keys, LockGrant grant, Runnable onLoss) {
+        return toRegions(
+                keys,
+                client.router().deadlineNs(),
+                group -> {
+                    LockKeysRequest.Builder guard = newRequest().setKeep(true).setGuard(grant);
+                    group.forEach(key -> guard.addKeys(ProtoBytes.wrap(key)));
+                    return RegionRequest.newBuilder().setLockKeys(guard);
+                },
+                response -> {
+                    if (response.getLockKeys().getErrorsCount() > 0) {
+                        onLoss.run();
+                    }
+                });
+    }
+
+    /** Sends a request to the Region of each key, and follows the keys through splits and merges. */
+    private CompletableFuture<Void> toRegions(
+            List<byte[]> keys,
+            long deadlineNs,
+            Function<List<byte[]>, RegionRequest.Builder> request,
+            Consumer<RegionResponse> onResponse) {
+        return client.group(keys, key -> key, deadlineNs).thenCompose(groups -> {
+            List<CompletableFuture<Void>> calls = new ArrayList<>();
+            groups.forEach((route, group) -> calls.add(client.router()
+                    .call(route, request.apply(group), deadlineNs)
+                    .thenCompose(result -> {
+                        if (result.response() != null) {
+                            onResponse.accept(result.response());
+                            return CompletableFuture.completedFuture(null);
+                        }
+                        return result.regroup()
+                                ? client.regroup(deadlineNs, () -> toRegions(group, deadlineNs, request, onResponse))
+                                : CompletableFuture.failedFuture(result.failure());
+                    })));
+            return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]));
+        });
     }
 
     /**
@@ -597,6 +666,14 @@ final class TransactionLocks {
         }
     }
 
+    boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    void abandon() {
+        isAbandoned = true;
+    }
+
     /** Releases the locks of undone inserts. */
     void releaseInserted(List<byte[]> keys) {
         if (!keys.isEmpty()) {
@@ -630,21 +707,23 @@ final class TransactionLocks {
     }
 
     /**
-     * Releases locks in the memory of leaders. A lock that the request does not reach expires after its time to live.
+     * Releases locks in the memory of leaders. A lock that the request does not reach becomes overdue.
      *
      * @param onlyTheseKeys whether to release only these keys; otherwise all locks of the transaction in their Regions
      */
     private void unlock(List<byte[]> keys, boolean onlyTheseKeys) {
-        long deadlineNs = client.router().deadlineNs();
         long startTs = transaction.startTs();
-        client.group(keys, key -> key, deadlineNs)
-                .thenAccept(groups -> groups.forEach((route, group) -> {
+        var unused = toRegions(
+                keys,
+                client.router().deadlineNs(),
+                group -> {
                     UnlockKeysRequest.Builder request =
-                            UnlockKeysRequest.newBuilder().setStartTs(startTs);
+                            UnlockKeysRequest.newBuilder().setStartTs(startTs).setRevokes(isAbandoned && owner != null);
                     if (onlyTheseKeys) {
                         group.forEach(key -> request.addKeys(ProtoBytes.wrap(key)));
                     }
-                    client.router().call(route, RegionRequest.newBuilder().setUnlockKeys(request), deadlineNs);
-                }));
+                    return RegionRequest.newBuilder().setUnlockKeys(request);
+                },
+                response -> {});
     }
 }

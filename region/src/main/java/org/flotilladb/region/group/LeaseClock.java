@@ -26,6 +26,8 @@ public final class LeaseClock {
     private final long spacingNs;
     private final long allowanceNs;
     private final long lengthNs;
+    private final long confirmationNs;
+    private final long quietNs;
     private final long[] notedNs = new long[NOTES];
     private final long[] notedAheadNs = new long[NOTES];
     private long notes;
@@ -77,6 +79,18 @@ public final class LeaseClock {
         allowanceNs = settings.marginNs() - MS - (long) Math.ceil(2 * rho * spacingNs);
         double shortened = settings.promiseNs() * (1 - rho) / (1 + rho);
         lengthNs = (long) shortened - settings.marginNs();
+        confirmationNs = settings.promiseNs() * 2 / 5;
+        quietNs = settings.promiseNs() + (long) Math.ceil(confirmationNs * (1 + rho) / (1 - rho));
+    }
+
+    /** How long a Store may rely on the confirmation of a guard, from its request. See docs/internals/row-locks.md. */
+    public long confirmationNs() {
+        return confirmationNs;
+    }
+
+    /** After this time a confirmation has ended, and so has each lease that began while it was valid, on any clock. */
+    public long quietNs() {
+        return quietNs;
     }
 
     /** The monotonic time. Also records the difference between wall time and monotonic time. */

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import org.flotilladb.raft.ConfChange;
@@ -528,9 +529,10 @@ public final class RaftGroup {
     /**
      * On a leader: transfers the leadership to the voter with the longest log, unless a transfer is running.
      *
+     * @param prepare is called before the transfer starts, and puts it off by returning false
      * @return false if no eligible voter responds and has caught up
      */
-    public boolean transferToLongestLog(LongPredicate eligible, long nowNs) {
+    public boolean transferToLongestLog(LongPredicate eligible, BooleanSupplier prepare, long nowNs) {
         PeerStatus best = null;
         for (PeerStatus peer : node.status().peers()) {
             boolean fits = peer.id() != node.id()
@@ -542,7 +544,7 @@ public final class RaftGroup {
                 best = peer;
             }
         }
-        if (best != null && node.status().transferTo() == 0) {
+        if (best != null && node.status().transferTo() == 0 && prepare.getAsBoolean()) {
             node.transferLeader(best.id(), nowNs);
         }
         return best != null;

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.CancelOperatorResponse;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ListRegionsRequest;
 import org.flotilladb.proto.ListRegionsResponse;
 import org.flotilladb.proto.ListStoresResponse;
@@ -157,7 +158,9 @@ final class AdminRequestHandler {
     }
 
     private void set(PlacementSettings wanted, Consumer<PlacementResponse> response, Consumer<PlacementError> failed) {
-        String wrong = PlacementPolicy.validate(wanted);
+        String wrong = wanted.hasLockLeaseMs() && state.clusterVersion() < ClusterVersion.LASTING_LOCKS
+                ? "lock_lease_ms needs this release on all nodes: complete the upgrade first"
+                : PlacementPolicy.validate(wanted);
         if (wrong != null) {
             failed.accept(PlacementErrors.refused(wrong));
             return;

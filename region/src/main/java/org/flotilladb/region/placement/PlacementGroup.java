@@ -3,6 +3,7 @@ package org.flotilladb.region.placement;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.flotilladb.proto.AllocateIdsResponse;
@@ -21,6 +22,7 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionHeartbeatRequest;
 import org.flotilladb.proto.RegionHeartbeatResponse;
+import org.flotilladb.proto.RenewLeaseResponse;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.raft.ConfChange;
@@ -35,6 +37,7 @@ import org.flotilladb.region.group.LogCommandParser;
 import org.flotilladb.region.group.LogLimit;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.group.StateMachine;
+import org.flotilladb.region.placement.engine.view.PlacementPolicy;
 import org.flotilladb.region.placement.engine.view.RegionTable;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
@@ -73,6 +76,8 @@ public final class PlacementGroup implements StateMachine {
     private final PlacementLeader leader;
     private final AdminRequestHandler steering;
     private final SafePointCoordinator safePoints;
+    private final ProcessLeases processes;
+    private final LockRevocations revocations;
     private final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
     private final List<Runnable> responses = new ArrayList<>();
     private RaftGroup group;
@@ -143,6 +148,9 @@ public final class PlacementGroup implements StateMachine {
                 state, regions, this::propose, ids, members, clock, timestamps::leaseHolds, failPoints);
         this.safePoints =
                 new SafePointCoordinator(state, this::propose, timestamps::now, timestamps::last, clock, tableId);
+        this.processes = new ProcessLeases(clock);
+        this.revocations = new LockRevocations(
+                state, processes, this::propose, timestamps::leaseHolds, clock, leases.quietNs(), failPoints);
         this.steering = new AdminRequestHandler(state, leader, this::propose, clock, safePoints::status);
         if (state.init() != null) {
             seedRoutes();
@@ -374,6 +382,7 @@ public final class PlacementGroup implements StateMachine {
             timestamps.lead(failPoints.hit("timestamp-bound-forgotten") ? 0 : state.timestampBound());
             leader.begin(term);
             safePoints.begin();
+            revocations.begin();
         }
         if (readyTerm == term) {
             if (state.init() == null && !initProposed) {
@@ -387,6 +396,12 @@ public final class PlacementGroup implements StateMachine {
             leader.tick();
             safePoints.tick();
         }
+    }
+
+    /** Called with each tick of the Store, on every peer. */
+    public void tick() {
+        processes.tick(PlacementPolicy.of(state.settings()).lockLeaseMs() * 1_000_000L);
+        revocations.tick();
     }
 
     private void publishLease() {
@@ -446,8 +461,17 @@ public final class PlacementGroup implements StateMachine {
 
     // ---- requests ------------------------------------------------------------------------------------------------
 
-    /** Handles a request. The response is sent immediately or when the log entry is applied. */
+    /** Like {@link #handle(PlacementRequest, BooleanSupplier, Consumer)}, for a request without a connection. */
     public void handle(PlacementRequest request, Consumer<PlacementResponse> response) {
+        handle(request, () -> false, response);
+    }
+
+    /**
+     * Handles a request. The response is sent immediately or when the log entry is applied.
+     *
+     * @param isConnected whether the connection of the sender is still open
+     */
+    public void handle(PlacementRequest request, BooleanSupplier isConnected, Consumer<PlacementResponse> response) {
         switch (request.getCommandCase()) {
             case CLUSTER_INFO -> {
                 ClusterInfoResponse.Builder info = ClusterInfoResponse.newBuilder();
@@ -460,6 +484,12 @@ public final class PlacementGroup implements StateMachine {
                 }
                 response.accept(
                         PlacementResponse.newBuilder().setClusterInfo(info).build());
+            }
+            case RENEW_LEASE -> {
+                processes.renew(request.getRenewLease(), isConnected);
+                response.accept(PlacementResponse.newBuilder()
+                        .setRenewLease(memberAddresses())
+                        .build());
             }
             case LOCATE -> response.accept(routes.locate(request.getLocate()));
             case FIND_REGION ->
@@ -486,6 +516,14 @@ public final class PlacementGroup implements StateMachine {
                 }
             }
         }
+    }
+
+    private RenewLeaseResponse.Builder memberAddresses() {
+        RenewLeaseResponse.Builder addresses = RenewLeaseResponse.newBuilder();
+        if (state.members() != null) {
+            state.members().getPeersList().forEach(peer -> addresses.addMembers(addressOf(peer.getId())));
+        }
+        return addresses;
     }
 
     private boolean ready() {
@@ -544,6 +582,8 @@ public final class PlacementGroup implements StateMachine {
                 response.accept(PlacementResponse.newBuilder()
                         .setSafePoint(safePoints.resolved(request.getSafePoint()))
                         .build());
+            case JUDGE_LOCKS -> revocations.judge(request.getJudgeLocks(), response, failed);
+            case CONFIRM_GUARDS -> revocations.confirm(request.getConfirmGuards(), response, failed);
             case CHANGE_MEMBERS -> members.handle(request.getChangeMembers(), response, failed);
             default -> steering.handle(request, response, failed);
         }

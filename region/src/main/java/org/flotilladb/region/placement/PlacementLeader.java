@@ -153,6 +153,10 @@ final class PlacementLeader {
         }
         members.look(engine.members(nowNs));
         engine.pass(nowNs);
+        raiseVersion();
+    }
+
+    private void raiseVersion() {
         if (joining.isEmpty()) {
             versions.look();
         }
@@ -273,6 +277,7 @@ final class PlacementLeader {
             return;
         }
         versions.report(known.getId(), request.getHighestVersion());
+        raiseVersion();
         StoreChange.Builder change =
                 StoreChange.newBuilder().setId(known.getId()).setRegistered(true);
         if (!request.getAddress().isEmpty()) {

@@ -3,7 +3,9 @@ package org.flotilladb.region.placement;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
+import java.util.TreeSet;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
@@ -12,6 +14,7 @@ import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.PlacementSnapshot;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEpoch;
+import org.flotilladb.proto.RevokedLocks;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -25,6 +28,9 @@ import org.flotilladb.region.runtime.StorageException;
 final class PlacementState {
     private static final long FIRST_FREE_ID = 100;
 
+    /** Beyond this number the oldest revocations become a floor, which also revokes all older transactions. */
+    private static final int MAX_REVOKED = 10_000;
+
     private final StoreRegistry stores;
     private ClusterInit init;
     private long timestampBound;
@@ -35,6 +41,7 @@ final class PlacementState {
     private Region members;
     private long safePoint;
     private long closedSafePoint;
+    private RevokedLocks revoked = RevokedLocks.getDefaultInstance();
     private final PlacementSettings defaults;
 
     /** Reads the applied state from a data store. */
@@ -62,12 +69,14 @@ final class PlacementState {
             init = stored == null ? null : ClusterInit.parseFrom(stored);
             byte[] wanted = state.get(Family.META, key("settings"));
             settings = wanted == null ? PlacementSettings.getDefaultInstance() : PlacementSettings.parseFrom(wanted);
+            byte[] taken = state.get(Family.META, key("revoked"));
+            revoked = taken == null ? RevokedLocks.getDefaultInstance() : RevokedLocks.parseFrom(taken);
             byte[] changed = state.get(Family.META, key("members"));
             members = changed != null ? Region.parseFrom(changed) : init == null ? null : firstMembers(init);
         } catch (InvalidProtocolBufferException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "the record of the initial configuration, the settings or the members of the Placement Driver is damaged",
+                    "the record of the initial configuration, the settings, the revoked locks or the members of the Placement Driver is damaged",
                     e);
         }
         stores.forget();
@@ -137,6 +146,26 @@ final class PlacementState {
             settings = settings.toBuilder().mergeFrom(entry.getSettings()).build();
             batch.put(Family.META, key("settings"), settings.toByteArray());
         }
+        if (entry.getRevokeCount() > 0) {
+            revoke(entry.getRevokeList());
+            batch.put(Family.META, key("revoked"), revoked.toByteArray());
+        }
+    }
+
+    /** No transaction at or below the safe point can commit, so a floor may stand for those. */
+    private void revoke(List<Long> startTs) {
+        TreeSet<Long> all = new TreeSet<>(revoked.getStartTsList());
+        all.addAll(startTs);
+        long floor = revoked.getFloor();
+        while (!all.isEmpty() && (all.size() > MAX_REVOKED || all.first() <= safePoint)) {
+            floor = Math.max(floor, all.pollFirst());
+        }
+        revoked = RevokedLocks.newBuilder().addAllStartTs(all).setFloor(floor).build();
+    }
+
+    /** Whether the row locks of a transaction are revoked. That is final. */
+    boolean isRevoked(long startTs) {
+        return startTs <= revoked.getFloor() || Collections.binarySearch(revoked.getStartTsList(), startTs) >= 0;
     }
 
     /** Records the new members of the group. */
@@ -154,8 +183,11 @@ final class PlacementState {
 
     /** The complete state. */
     PlacementSnapshot snapshot() {
-        return PlacementSnapshot.newBuilder()
-                .setInit(init)
+        PlacementSnapshot.Builder snapshot = PlacementSnapshot.newBuilder();
+        if (clusterVersion >= ClusterVersion.LASTING_LOCKS) {
+            snapshot.setRevoked(revoked);
+        }
+        return snapshot.setInit(init)
                 .setTimestampBound(timestampBound)
                 .setNextId(nextId)
                 .setCatalogEpoch(catalogEpoch)
@@ -180,6 +212,7 @@ final class PlacementState {
         batch.put(Family.META, key("catalog-epoch"), number(snapshot.getCatalogEpoch()));
         batch.put(Family.META, key("settings"), snapshot.getSettings().toByteArray());
         batch.put(Family.META, key("members"), snapshot.getMembers().toByteArray());
+        batch.put(Family.META, key("revoked"), snapshot.getRevoked().toByteArray());
         batch.put(Family.META, key("safe-point"), number(snapshot.getSafePoint()));
         batch.put(Family.META, key("closed-safe-point"), number(snapshot.getClosedSafePoint()));
         batch.put(Family.META, key("cluster-version"), number(snapshot.getClusterVersion()));

@@ -24,8 +24,8 @@ final class SafePointCoordinator {
     private static final long MS = 1_000_000L;
     private static final long PASS_NS = 250 * MS;
     /**
-     * A client that has not repeated its announcement for this time counts as dead. The limit is lower if the retention
-     * time is lower.
+     * A client that has not repeated its announcement for this time counts as dead, or for the lease of its
+     * locks if that is longer. The limit is lower if the retention time is lower.
      */
     private static final long MAX_SILENCE_MS = 30_000;
     /**
@@ -112,7 +112,8 @@ final class SafePointCoordinator {
     }
 
     private long silenceNs() {
-        return Math.min(retentionMs(), MAX_SILENCE_MS) * MS;
+        PlacementPolicy policy = PlacementPolicy.of(state.settings());
+        return Math.min(policy.retentionMs(), Math.max(MAX_SILENCE_MS, policy.lockLeaseMs())) * MS;
     }
 
     // ---- reports ----------------------------------------------------------------------------------------------------

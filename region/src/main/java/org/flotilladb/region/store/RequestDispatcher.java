@@ -1,6 +1,7 @@
 package org.flotilladb.region.store;
 
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.Envelope;
@@ -95,7 +96,8 @@ final class RequestDispatcher {
         this.whyStopped = whyStopped;
     }
 
-    void onRequest(Envelope request, Responder responder) {
+    /** @param isConnected whether the connection of the sender is still open */
+    void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
         counters.requested();
         switch (request.getBodyCase()) {
             case REGION_REQUEST ->
@@ -107,6 +109,7 @@ final class RequestDispatcher {
             case PLACEMENT_REQUEST ->
                 place(
                         request.getPlacementRequest(),
+                        isConnected,
                         response -> responder.respond(Envelope.newBuilder()
                                 .setPlacementResponse(response)
                                 .build()));
@@ -216,7 +219,7 @@ final class RequestDispatcher {
         return true;
     }
 
-    void place(PlacementRequest request, Consumer<PlacementResponse> answer) {
+    void place(PlacementRequest request, BooleanSupplier isConnected, Consumer<PlacementResponse> answer) {
         String stopped = whyStopped.get();
         if (stopped != null || loop.queued() >= maxQueued) {
             answer.accept(notReady(stopped != null ? stopped : tooMany()));
@@ -240,7 +243,7 @@ final class RequestDispatcher {
                                     .list(request.getListWaits().getPrefixesList()))
                             .build());
                 } else {
-                    placement.handle(request, answer);
+                    placement.handle(request, isConnected, answer);
                 }
             } catch (StorageException | RaftInvariantException e) {
                 throw e;

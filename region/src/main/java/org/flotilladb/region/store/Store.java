@@ -2,6 +2,7 @@ package org.flotilladb.region.store;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.flotilladb.proto.ClusterVersion;
@@ -65,6 +66,7 @@ import org.flotilladb.region.store.replica.HostedPeer;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.ReplicaReads;
+import org.flotilladb.region.store.txn.LockAuthority;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -165,7 +167,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         incoming = new IncomingSnapshots(
                 settings.members(), data, clock, background, transport, loop, settings.failPoints());
-        regions = new ReplicaRegistry(resources, random, cluster, byKey, outgoing, incoming, health, round);
+        LockAuthority lockAuthority = new LockAuthority(
+                cluster::askLeader, cluster::clusterVersion, leases, loop::submit, settings.failPoints());
+        regions = new ReplicaRegistry(
+                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round);
         groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);
@@ -333,7 +338,12 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     @Override
     public void onRequest(Envelope request, Responder responder) {
-        requests.onRequest(request, responder);
+        onRequest(request, () -> false, responder);
+    }
+
+    @Override
+    public void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
+        requests.onRequest(request, isConnected, responder);
     }
 
     @Override
@@ -349,7 +359,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     /** Passes a request to the Placement Driver's peer on this node. */
     public void place(PlacementRequest request, Consumer<PlacementResponse> answer) {
-        requests.place(request, answer);
+        requests.place(request, () -> false, answer);
     }
 
     // ---- reads on the caller's thread ------------------------------------------------------------------------------
@@ -496,6 +506,10 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         }
         cluster.setKnown(now);
         groups.openRegions(now.getInit());
+        if (known == null) {
+            // A new cluster has its version when all founders have registered, and its first locks depend on that.
+            loop.submit(cluster::register);
+        }
     }
 
     public long storeId() {

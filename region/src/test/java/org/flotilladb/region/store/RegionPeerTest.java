@@ -22,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.Context;
@@ -79,6 +80,7 @@ import org.flotilladb.region.store.replica.PeerHost;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.txn.LockAuthority;
 import org.flotilladb.region.store.txn.LockMemory;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.WaitForGraph;
@@ -149,6 +151,12 @@ class RegionPeerTest {
                     context.readStates,
                     context.lockWaits,
                     new LockMemory(() -> 0),
+                    new LockAuthority(
+                            (request, answer) -> {},
+                            () -> ClusterVersion.HIGHEST,
+                            leases,
+                            Runnable::run,
+                            FailPoints.OFF),
                     null));
 
     private final LocalReader reader = new LocalReader(resources, context.readStates, (unreadable, rangeVersion, e) -> {
@@ -338,6 +346,9 @@ class RegionPeerTest {
 
         @Override
         public void awaitsLease(long regionId) {}
+
+        @Override
+        public void executed(long regionId) {}
 
         @Override
         public long storeId() {

@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.flotilladb.driver.metrics.MetricSource;
@@ -703,6 +704,7 @@ public final class ServerNode implements AutoCloseable {
 
         @Override
         public void onClose() {
+
             ownSessions.close();
             inquiries.closed(this);
         }
@@ -719,6 +721,11 @@ public final class ServerNode implements AutoCloseable {
 
         @Override
         public void onRequest(Envelope request, Responder responder) {
+            onRequest(request, () -> false, responder);
+        }
+
+        @Override
+        public void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
             if (request.hasStatusRequest()) {
                 responder.respond(
                         Envelope.newBuilder().setStatusResponse(status()).build());
@@ -733,7 +740,7 @@ public final class ServerNode implements AutoCloseable {
             } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {
                 scans.execute(() -> store.onRequest(request, responder));
             } else {
-                store.onRequest(request, responder);
+                store.onRequest(request, isConnected, responder);
             }
         }
     }

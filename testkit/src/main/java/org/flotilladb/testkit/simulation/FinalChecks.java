@@ -2,6 +2,7 @@ package org.flotilladb.testkit.simulation;
 
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.Region;
@@ -113,6 +114,7 @@ final class FinalChecks {
         history.checkAudits(commitTs);
         history.checkTimestamps(commitTs);
         history.checkFences(commitTs);
+        world.mutexJudge().check(writtenKeys());
         world.checkViolation();
     }
 
@@ -226,6 +228,18 @@ final class FinalChecks {
                         == invariants.records().newest().stream()
                                 .mapToLong(Region::getPeersCount)
                                 .sum();
+    }
+
+    private TreeSet<String> writtenKeys() {
+        TreeSet<String> keys = new TreeSet<>();
+        for (SimServer server : servers) {
+            try (KvCursor cursor = server.data().written().cursor(KvStore.Family.WRITE, new byte[0], null)) {
+                for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
+                    keys.add(WorkloadKeys.text(MvccKeys.userKey(cursor.key())));
+                }
+            }
+        }
+        return keys;
     }
 
     /** The commit timestamp of each transaction, from the oldest version of its history row. */

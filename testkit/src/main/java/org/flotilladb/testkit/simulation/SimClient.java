@@ -9,6 +9,7 @@ import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.testkit.simulation.runtime.SimNode;
 import org.flotilladb.testkit.simulation.workload.LockSession;
+import org.flotilladb.testkit.simulation.workload.MutexSession;
 import org.flotilladb.testkit.simulation.workload.SimSession;
 
 /**
@@ -24,6 +25,7 @@ final class SimClient {
     private final RandomSource random;
     private final List<SimSession> sessions = new ArrayList<>();
     private final List<LockSession> lockSessions = new ArrayList<>();
+    private MutexSession mutexSession;
     private SimNode node;
     private TransactionClient client;
     private int incarnations;
@@ -90,6 +92,13 @@ final class SimClient {
                         failPoints));
         sessions.clear();
         lockSessions.clear();
+        mutexSession = new MutexSession(
+                client,
+                node,
+                life.fork("mutex session"),
+                world.mutexJudge(),
+                name,
+                world.clients().stream().map(SimClient::name).toList());
         for (int i = 0; i < LOCK_SESSIONS; i++) {
             lockSessions.add(new LockSession(client, node, life.fork("lock session " + i), world.lockJudge()));
         }
@@ -105,6 +114,9 @@ final class SimClient {
 
     void work() {
         sessions.forEach(SimSession::start);
+        if (mutexSession != null) {
+            mutexSession.start();
+        }
         lock();
     }
 
@@ -123,11 +135,15 @@ final class SimClient {
     void stop() {
         sessions.forEach(SimSession::stop);
         lockSessions.forEach(LockSession::stop);
+        if (mutexSession != null) {
+            mutexSession.stop();
+        }
     }
 
     boolean busy() {
         return sessions.stream().anyMatch(SimSession::busy)
-                || lockSessions.stream().anyMatch(LockSession::busy);
+                || lockSessions.stream().anyMatch(LockSession::busy)
+                || (mutexSession != null && mutexSession.busy());
     }
 
     /** The present activities of the busy sessions. */

@@ -29,6 +29,7 @@ import org.flotilladb.testkit.simulation.runtime.SimNode;
 import org.flotilladb.testkit.simulation.runtime.SimTime;
 import org.flotilladb.testkit.simulation.runtime.SimulationFailure;
 import org.flotilladb.testkit.simulation.workload.DeadlockOracle;
+import org.flotilladb.testkit.simulation.workload.MutexOracle;
 import org.flotilladb.testkit.simulation.workload.SimHistory;
 
 /**
@@ -41,6 +42,12 @@ final class SimWorld {
     private static final long FORM_LIMIT_MS = 60_000;
     private static final long COMPARE_EVERY_MS = 500;
     private static final long FOREVER_MS = 3_600_000;
+
+    /** Shorter than many pauses and partitions. */
+    private static final long LOCK_LEASE_MS = 2000;
+
+    static final long SCRIPTED_LOCK_LEASE_MS = 10_000;
+
     /** A low limit, so that Regions forget some of the Regions that were merged into them. */
     private static final int MAX_MERGED = 4;
 
@@ -67,6 +74,7 @@ final class SimWorld {
     private final PlacementRecords placementRecords = new PlacementRecords();
     private final SimHistory history;
     private final DeadlockOracle lockJudge;
+    private final MutexOracle mutexJudge;
     private final List<String> addresses = new ArrayList<>();
     private final List<SimServer> servers = new ArrayList<>();
     private final List<SimClient> clients = new ArrayList<>();
@@ -133,7 +141,8 @@ final class SimWorld {
         if (random.fork("reads at replicas").nextInt(2) == 0) {
             history.onAcknowledged(this::readAtReplicas);
         }
-        lockJudge = new DeadlockOracle(time, history, faults);
+        lockJudge = new DeadlockOracle(time, history, faults, !kinds.isEmpty());
+        mutexJudge = new MutexOracle(history, faults, !kinds.isEmpty());
         int initialMembers = joins ? nodes - 1 : nodes;
         for (int i = 1; i <= initialMembers; i++) {
             addresses.add(address(i));
@@ -182,6 +191,10 @@ final class SimWorld {
 
     DeadlockOracle lockJudge() {
         return lockJudge;
+    }
+
+    MutexOracle mutexJudge() {
+        return mutexJudge;
     }
 
     FailPoints failPoints() {
@@ -251,7 +264,10 @@ final class SimWorld {
     }
 
     PlacementSettings placementSettings() {
-        return PlacementSettings.newBuilder().setRetentionMs(retentionMs).build();
+        return PlacementSettings.newBuilder()
+                .setRetentionMs(retentionMs)
+                .setLockLeaseMs(settings.isScripted() ? SCRIPTED_LOCK_LEASE_MS : LOCK_LEASE_MS)
+                .build();
     }
 
     /** A check wakes its Region. So some runs have no periodic checks, which permits groups to hibernate for longer. */

@@ -476,8 +476,8 @@ class LocksScenarioTest {
     void clientRepeatsLockAfterLeaderLoss() {
         Transaction holder = one.begin(true);
         done(holder.lock(LEFT, 0));
-        lead(LEFT, world.servers().get(2));
-        pass(world.lockTtlMs());
+        world.servers().get(0).crash();
+        pass(2 * world.lockTtlMs());
         assertFalse(isFree(LEFT));
         holder.put(LEFT, WorkloadKeys.bytes("1"));
         assertNull(failure(holder.commit()));
@@ -488,7 +488,9 @@ class LocksScenarioTest {
     void commitDetectsLostLockWithLaterWrite() {
         Transaction holder = one.begin(true);
         done(holder.lock(LEFT, 0));
-        lead(LEFT, world.servers().get(2));
+        world.clients().get(0).node().pause(3000 * MS);
+        world.servers().get(0).crash();
+        await("another node leads", () -> world.servers().stream().anyMatch(each -> leader(each, LEFT) != null));
         Transaction other = two.begin(true);
         done(other.lock(LEFT, 0));
         other.put(LEFT, WorkloadKeys.bytes("2"));

@@ -41,6 +41,8 @@ class SimulationTest {
             "check: unfinished",
             "client cut off",
             "client died",
+            "commit refused after a lost lock",
+            "counted under a lock",
             "crash during a data write",
             "crash during a log write",
             "crash during a snapshot ingestion",

@@ -65,6 +65,7 @@ public final class OnlineChanges {
             List<JobRecord> others;
             try (CatalogEdit edit =
                     new CatalogEdit(database, Math.max(1, (deadlineNs - System.nanoTime()) / 1_000_000L))) {
+                CatalogMirror.of(session).state(session).joinApplication(edit.transaction());
                 state.newTable = reserveTable(database);
                 state.idsAbove = new CatalogCopy(database.id(), edit.transaction()).reserveIds();
                 if (!plan(edit, state)) {

@@ -116,6 +116,8 @@ final class StatementLoop<T> {
         /** Whether no transaction was open before the statement. */
         private boolean first;
 
+        /** The same, and H2 had no changes of temporary tables either. */
+        private boolean isFresh;
         /** Whether the attempt has found out that the session is on the right mirror. */
         private boolean knowsCatalog;
 
@@ -233,6 +235,7 @@ final class StatementLoop<T> {
 
     private T runAtTimestamp(Known known, Attempt attempt, RemoteReadReason refusal) throws SQLException {
         attempt.begins(state());
+        attempt.isFresh = attempt.first && !h2().hasPendingTransaction();
         if (onlyPrepares) {
             return runner.prepare(description, work);
         }
@@ -361,6 +364,9 @@ final class StatementLoop<T> {
             // The transaction has only read, and needs no snapshot. It can begin again with the newer catalog.
             connection.beginAgain();
         }
+        if (attempt.isFresh && hasLostOwnLock(e)) {
+            connection.beginAgain();
+        }
         boolean undone = attempt.alone && !state.inTransaction() && !attempt.hasCommitted();
         if (!undone || !canRunAgain(e, attempt.single)) {
             throw surfaced(e, attempt);
@@ -373,9 +379,16 @@ final class StatementLoop<T> {
         ConflictBackoff.pause(failures);
     }
 
+    /** Whether the lock of a migration tool has ended with its leader before the statement could return it. */
+    private boolean hasLostOwnLock(SQLException e) {
+        return SqlErrorConverter.kind(e) == KeySpaceException.Kind.LOCK_LOST
+                && description.has(Trait.LOCKS_TABLE)
+                && !h2().getAutoCommit();
+    }
+
     private boolean canRunAgain(SQLException e, boolean single) {
         KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        if (kind == KeySpaceException.Kind.STALE_SCHEMA) {
+        if (kind == KeySpaceException.Kind.STALE_SCHEMA || hasLostOwnLock(e)) {
             return failures < MAX_STALE_ATTEMPTS;
         }
         if (kind == KeySpaceException.Kind.CONFLICT) {

@@ -8,6 +8,7 @@ import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SessionValues;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.GlobalTemporaryTables;
 import org.flotilladb.engine.internal.sequence.SequenceTurns;
@@ -224,7 +225,11 @@ final class StatementRunner {
                 statement.kind() == Kind.OTHER);
         boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
         if (!session.getAutoCommit()) {
-            return writesInQuery ? withSavepoint(work) : work.run(connection.h2());
+            T result = writesInQuery ? withSavepoint(work) : work.run(connection.h2());
+            if (statement.has(Trait.LOCKS_TABLE)) {
+                secureLocks();
+            }
+            return result;
         }
         // Only a transaction locks the rows of a subquery with FOR UPDATE.
         boolean locksInWrite =
@@ -244,6 +249,15 @@ final class StatementRunner {
                 RunningCommand.deferCommit(false);
             }
         });
+    }
+
+    /** Other instances wait for the lock of a migration tool, and would have it as soon as its leader fails. */
+    private void secureLocks() throws SQLException {
+        try {
+            connection.state().secureLocks();
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
     }
 
     /**

@@ -91,6 +91,12 @@ public final class KeyLocks {
                         || (isOfUnknownParts && state.definition() == null && running.locksRows()));
     }
 
+    /** Whether the statement has FOR UPDATE. All its locks may then protect the work of other connections. */
+    boolean hasLockingClause(SessionLocal session) {
+        RunningCommand running = RunningCommand.of(session);
+        return running != null && running.locksRows();
+    }
+
     /**
      * @param byKey whether the only condition of the statement compares a column with a value
      * @param readsOnlyItsRows whether its writes depend only on the rows that it writes. Otherwise a statement in autocommit mode must run

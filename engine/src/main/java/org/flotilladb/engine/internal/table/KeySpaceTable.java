@@ -299,7 +299,10 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
                 }
             }
             int waitMs = timeoutMillis == -1 ? state(session).locks().rowWaitMs() : timeoutMillis;
-            byte[] value = transaction.lock(key, waitMs == -2 ? 0 : waitMs);
+            waitMs = waitMs == -2 ? 0 : waitMs;
+            boolean guards =
+                    KeyLocks.locksRows(session) && state(session).locks().hasLockingClause(session);
+            byte[] value = guards ? transaction.lockForUpdate(key, waitMs) : transaction.lock(key, waitMs);
             wrote(session);
             if (value == null) {
                 state(session).locks().foundNewerRow();

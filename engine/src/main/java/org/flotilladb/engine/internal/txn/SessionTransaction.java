@@ -223,8 +223,25 @@ public abstract class SessionTransaction {
         return observer == null ? 0 : observer.sessionId();
     }
 
+    /** Lets the locks of FOR UPDATE in the application of this session protect a transaction. */
+    public void joinApplication(KeyTransaction transaction) {
+        if (gate == null) {
+            transaction.joinApplication();
+        } else {
+            gate.joinApplication(transaction);
+        }
+    }
+
+    /** See {@link KeyTransaction#secureLocks}. */
+    public void secureLocks() {
+        if (inTransaction()) {
+            keys().secureLocks();
+        }
+    }
+
     private void use(KeyTransaction begun) {
         keys = begun;
+        joinApplication(begun);
         if (observer != null) {
             observer.begins(begun);
         }
@@ -673,7 +690,9 @@ public abstract class SessionTransaction {
             }
             committed = commit;
         } catch (KeySpaceException e) {
-            if (e.kind() == KeySpaceException.Kind.CONFLICT || e.kind() == KeySpaceException.Kind.UNCONFIRMED) {
+            if (e.kind() == KeySpaceException.Kind.CONFLICT
+                    || e.kind() == KeySpaceException.Kind.LOCK_LOST
+                    || e.kind() == KeySpaceException.Kind.UNCONFIRMED) {
                 commits = before;
             }
             session.rollback();

@@ -12,6 +12,9 @@ final class CommitErrors {
         if (error.hasDeadlock()) {
             return LockErrors.deadlock(error.getDeadlock());
         }
+        if (error.getRevokedGuard() != 0) {
+            return LockErrors.lost(error.getRevokedGuard());
+        }
         String why = "";
         if (error.hasConflict()) {
             why = "another transaction has changed one of its rows ("
@@ -39,7 +42,7 @@ final class CommitErrors {
 
     /** The error of a transaction that is rolled back after an attempt with an unknown outcome. */
     static ClientException rolledBack(ClientException why) {
-        return why.kind() == ClientException.Kind.CONFLICT
+        return why.kind() == ClientException.Kind.CONFLICT || why.kind() == ClientException.Kind.LOCK_LOST
                 ? why
                 : new ClientException(
                         ClientException.Kind.CONFLICT,

@@ -3,6 +3,7 @@ package org.flotilladb.region.client.commit;
 import java.util.List;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LateTimestampRequest;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 
@@ -17,6 +18,8 @@ import org.flotilladb.region.client.buffer.WriteBuffer;
  * @param minCommitTs the highest timestamp that the transaction has read at; the commit timestamp must be above it
  * @param freesSpace whether a Store with a full disk must accept the commit
  * @param late null unless the leader takes the timestamp of the last statement, which needs a commit in one phase
+ * @param owner null unless the transaction has row locks that last as long as the lease of its process
+ * @param guards the starts of the transactions whose locks must still be held
  */
 public record CommitInput(
         WriteBuffer buffer,
@@ -26,4 +29,6 @@ public record CommitInput(
         long startedNs,
         long minCommitTs,
         boolean freesSpace,
-        LateTimestampRequest late) {}
+        LateTimestampRequest late,
+        LockOwner owner,
+        List<Long> guards) {}

@@ -139,6 +139,10 @@ final class Prewriter {
         liveOwners.forEach(request::addLookedInto);
         transaction.schemaVersions().forEach(request::addPlanned);
         transaction.buffer().ownedPrefixes().forEach(request::addOwned);
+        transaction.guards().forEach(request::addGuards);
+        if (transaction.owner() != null) {
+            request.setOwner(transaction.owner());
+        }
         return request.setPrimary(primary)
                 .setStartTs(transaction.startTs())
                 .setTtlMs(ttlMs())

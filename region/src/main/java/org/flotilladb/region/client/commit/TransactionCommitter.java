@@ -268,6 +268,7 @@ public final class TransactionCommitter {
                         .addKeys(primary)
                         .setStartTs(startTs)
                         .setCommitTs(commitTs)
+                        .addAllGuards(transaction.guards())
                         .setWithPrimary(true));
         if (client.environment().failPoints().hit("secondaries-before-primary")) {
             commitSecondaries(commitTs);

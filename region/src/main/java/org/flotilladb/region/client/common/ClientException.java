@@ -12,6 +12,8 @@ public final class ClientException extends RuntimeException {
     public enum Kind {
         /** Another transaction prevented the commit. Nothing was committed: run the transaction again. */
         CONFLICT,
+        /** A lock of FOR UPDATE that protected the commit has ended early. Nothing was committed, and only the application may try again. */
+        LOCK_LOST,
         /** The transaction reads versions that garbage collection has removed. Nothing was committed: run it again. */
         TOO_OLD,
         /** A read of the newest versions is not served: wait for the obstacle, or run the statement at a timestamp. */

@@ -12,6 +12,17 @@ import org.flotilladb.region.client.common.ClientException;
 public final class LockErrors {
     private LockErrors() {}
 
+    /** @param guard the start of the transaction whose lock has ended, or 0 */
+    public static ClientException lost(long guard) {
+        return ClientException.contended(
+                ClientException.Kind.LOCK_LOST,
+                "The transaction was not committed, because this process has lost a lock of FOR UPDATE, which another one may have"
+                        + " now. A node has failed, or the process was silent for longer than lock_lease_ms. End the transaction"
+                        + " that took the lock, and begin the work again.",
+                ByteString.EMPTY,
+                guard);
+    }
+
     public static ClientException timeout(LockInfo holder) {
         return ClientException.contended(
                 ClientException.Kind.LOCK_TIMEOUT,

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.Context;
+import org.flotilladb.proto.JudgeLocksRequest;
 import org.flotilladb.proto.LockInfo;
+import org.flotilladb.proto.OverdueLocks;
+import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.ResolveLockRequest;
@@ -104,10 +107,24 @@ public final class LockResolver {
         }
         return client.placement()
                 .timestamp()
+                .thenCompose(now -> expiryTs(lock, now))
                 .thenCompose(now -> checkPrimary(lock, readTs, now, deadlineNs)
                         .thenCompose(status -> status.getAsyncCommit()
                                 ? resolveAsyncCommit(lock, readTs, now, status, deadlineNs)
                                 : handleStatus(lock, readTs, status, deadlineNs)));
+    }
+
+    /** The timestamp at which the ttl of a lock is judged; 0 if it does not count, because its process still has a lease. */
+    private CompletableFuture<Long> expiryTs(LockInfo lock, long nowTs) {
+        if (!lock.hasOwner() || !isExpired(lock.getStartTs(), lock.getTtlMs(), nowTs)) {
+            return CompletableFuture.completedFuture(lock.hasOwner() ? 0 : nowTs);
+        }
+        JudgeLocksRequest.Builder question = JudgeLocksRequest.newBuilder()
+                .addOverdue(
+                        OverdueLocks.newBuilder().setStartTs(lock.getStartTs()).setOwner(lock.getOwner()));
+        return client.placement()
+                .call(PlacementRequest.newBuilder().setJudgeLocks(question).build())
+                .thenApply(response -> response.getJudgeLocks().getEndedCount() > 0 ? nowTs : 0);
     }
 
     /**

@@ -53,7 +53,7 @@ public final class LocalTransport implements MessageTransport {
         if (node != null) {
             LocalCall.<Envelope>run(
                     address,
-                    answer -> node.onRequest(request, answer::accept),
+                    answer -> node.onRequest(request, () -> true, answer::accept),
                     handler::onResponse,
                     handler::onFailure);
         } else if (remote != null) {

@@ -95,6 +95,10 @@ public final class RegionErrors {
                 reason);
     }
 
+    public static RegionResponse copiesLocks(long regionId) {
+        return busy("the leader of Region " + regionId + " is copying its row locks to the log");
+    }
+
     public static RegionResponse tooLarge(long size, long limit) {
         return response(
                 RegionError.newBuilder()

@@ -144,7 +144,9 @@ public final class HostedGroups {
         int left = 0;
         for (HostedPeer peer : all()) {
             RaftGroup group = peer.group();
-            if (group.node().isLeader() && group.transferToLongestLog(peer::canServe, nowNs)) {
+            if (group.node().isLeader() && group.transferToLongestLog(peer::canServe, peer::prepareTransfer, nowNs)) {
+                // The leader must grant no further lock.
+                peer.publish();
                 round.touch.accept(group);
                 left++;
             }

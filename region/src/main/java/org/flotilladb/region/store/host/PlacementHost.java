@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
@@ -177,11 +178,16 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
 
     @Override
     public void handle(PlacementRequest request, Consumer<PlacementResponse> answer) {
+        handle(request, () -> false, answer);
+    }
+
+    /** @param isConnected whether the connection of the sender is still open */
+    public void handle(PlacementRequest request, BooleanSupplier isConnected, Consumer<PlacementResponse> answer) {
         Hosted here = hosted;
         if (here == null) {
             answer.accept(cluster.answerWithoutPeer(request));
         } else {
-            here.placement.handle(request, answer);
+            here.placement.handle(request, isConnected, answer);
             touch.accept(here.raft);
         }
     }
@@ -399,6 +405,7 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
         }
         ticks++;
         here.raft.tick(nowNs);
+        here.placement.tick();
         touch.accept(here.raft);
         reportLostSnapshots(here);
     }

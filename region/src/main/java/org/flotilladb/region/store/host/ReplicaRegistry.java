@@ -37,6 +37,7 @@ import org.flotilladb.region.store.replica.PeerHost;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.ReadStates;
 import org.flotilladb.region.store.replica.RegionPeer;
+import org.flotilladb.region.store.txn.LockAuthority;
 import org.flotilladb.region.store.txn.LockMemory;
 import org.flotilladb.region.store.txn.WaitForGraph;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             OutgoingSnapshots outgoing,
             IncomingSnapshots incoming,
             ReplicaHealth health,
+            LockAuthority lockAuthority,
             RoundWork round) {
         this.resources = resources;
         this.cluster = cluster;
@@ -130,6 +132,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                 new ReadStates(),
                 lockWaits,
                 lockMemory,
+                lockAuthority,
                 pruner);
     }
 
@@ -409,6 +412,13 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         }
     }
 
+    @Override
+    public void executed(long regionId) {
+        if (peers.containsKey(regionId)) {
+            executed(existing(regionId));
+        }
+    }
+
     /** Answers the writes that needed no log entry. The commands that have waited for their keys may add more. */
     public void answerUnlogged() {
         for (RegionPeer peer = unanswered.poll(); peer != null; peer = unanswered.poll()) {
@@ -495,6 +505,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         active.tick(nowNs, this::touch);
         // The ticks of the peers have renewed the waits for locks that have changed hands.
         shared.lockWaits().tick();
+        shared.lockAuthority().tick();
         resources
                 .counters()
                 .lag(active().stream()

@@ -83,7 +83,9 @@ public final class StaleLockResolver {
                         return found;
                     }
                     LockRecord lock = LockRecord.decode(cursor.value());
-                    if (lock.startTs() <= safePoint && starts.add(lock.startTs())) {
+                    if (lock.startTs() <= safePoint
+                            && !MvccKeys.isLockCopy(cursor.key())
+                            && starts.add(lock.startTs())) {
                         found.add(lock.info(MvccKeys.userKey(cursor.key())));
                     }
                 }

@@ -34,7 +34,7 @@ public final class LockLister {
                             .build();
                 }
                 LockRecord lock = LockRecord.decode(cursor.value());
-                if (lock.startTs() <= request.getMaxStartTs()) {
+                if (lock.startTs() <= request.getMaxStartTs() && !MvccKeys.isLockCopy(cursor.key())) {
                     answer.addLocks(lock.info(key));
                 }
             }

@@ -10,6 +10,7 @@ import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.KeyWrite;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.ResolveLockRequest;
@@ -52,7 +53,7 @@ public final class MvccCommands {
             return firstVersions;
         }
 
-        void put(Family family, byte[] key, byte[] value) {
+        public void put(Family family, byte[] key, byte[] value) {
             list.add(KeyWrite.newBuilder()
                     .setFamily(family)
                     .setKey(UnsafeByteOperations.unsafeWrap(key))
@@ -60,7 +61,7 @@ public final class MvccCommands {
                     .build());
         }
 
-        void delete(Family family, byte[] key) {
+        public void delete(Family family, byte[] key) {
             list.add(KeyWrite.newBuilder()
                     .setFamily(family)
                     .setKey(UnsafeByteOperations.unsafeWrap(key))
@@ -177,7 +178,8 @@ public final class MvccCommands {
         if (!shared) {
             byte[] from = Arrays.copyOf(prefix, prefix.length + 1);
             Pair foreign = reader.first(KvStore.Family.LOCK, from, end);
-            while (foreign != null && MvccKeys.suffixTs(foreign.key()) == startTs) {
+            while (foreign != null
+                    && (MvccKeys.suffixTs(foreign.key()) == startTs || MvccKeys.isLockCopy(foreign.key()))) {
                 foreign =
                         reader.first(KvStore.Family.LOCK, Arrays.copyOf(foreign.key(), foreign.key().length + 1), end);
             }
@@ -267,13 +269,14 @@ public final class MvccCommands {
     /** Writes the lock of a two-phase commit. */
     public static void prewrite(
             Mutation mutation, byte[] primary, long startTs, long ttlMs, long minCommitTs, Writes writes) {
-        prewrite(mutation, primary, startTs, ttlMs, minCommitTs, null, writes);
+        prewrite(mutation, primary, startTs, ttlMs, minCommitTs, null, null, writes);
     }
 
     /**
      * Writes the lock of a prewrite.
      *
      * @param secondaries see {@link LockRecord}
+     * @param owner the same
      */
     public static void prewrite(
             Mutation mutation,
@@ -282,6 +285,7 @@ public final class MvccCommands {
             long ttlMs,
             long minCommitTs,
             List<ByteString> secondaries,
+            LockOwner owner,
             Writes writes) {
         byte[] key = mutation.getKey().toByteArray();
         byte[] value = null;
@@ -302,7 +306,8 @@ public final class MvccCommands {
                 mutation.getForUpdateTs(),
                 minCommitTs,
                 value,
-                secondaries);
+                secondaries,
+                owner);
         byte[] at = LockRecord.isShared(mutation.getKind()) ? MvccKeys.sharedLock(key, startTs) : MvccKeys.prefix(key);
         writes.put(Family.FAMILY_LOCK, at, lock.encode());
     }
@@ -501,7 +506,7 @@ public final class MvccCommands {
         byte[] lower = MvccKeys.lowerBound(start);
         try (KvCursor cursor = reader.cursor(KvStore.Family.LOCK, lower, MvccKeys.upperBound(end))) {
             for (boolean more = cursor.seek(lower); more && keys.size() < limit; more = cursor.next()) {
-                if (LockRecord.decode(cursor.value()).startTs() == startTs) {
+                if (LockRecord.decode(cursor.value()).startTs() == startTs && !MvccKeys.isLockCopy(cursor.key())) {
                     keys.add(MvccKeys.userKey(cursor.key()));
                 }
             }

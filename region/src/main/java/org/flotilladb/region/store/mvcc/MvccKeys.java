@@ -10,7 +10,7 @@ import java.util.Arrays;
  * no key is a prefix of another one, and the byte order is the order of the user keys. The suffix depends on the
  * family:
  * <ul>
- * <li>LOCK: none for an exclusive lock, the start timestamp for a shared one
+ * <li>LOCK: none for an exclusive lock, the start timestamp for a shared one, 0 for the copy of a row lock
  * <li>WRITE: the inverted commit timestamp, so that newer versions come first
  * <li>ROLLBACK: the start timestamp
  * <li>DEFAULT: the inverted start timestamp
@@ -73,6 +73,16 @@ public final class MvccKeys {
 
     public static byte[] sharedLock(byte[] key, long startTs) {
         return withSuffix(key, startTs);
+    }
+
+    /** The key of the copy of a row lock. To readers it looks like that of a shared lock, which they pass. */
+    public static byte[] lockCopy(byte[] key) {
+        return withSuffix(key, 0);
+    }
+
+    /** Whether a key of the family LOCK is that of the copy of a row lock. */
+    public static boolean isLockCopy(byte[] stored) {
+        return !isExclusiveLock(stored) && suffixTs(stored) == 0;
     }
 
     /** The key of a version. */

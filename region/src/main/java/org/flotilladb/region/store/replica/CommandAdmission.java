@@ -130,8 +130,15 @@ final class CommandAdmission {
         if (!epochFits(request)) {
             return RegionErrors.epoch(replica.region());
         }
-        return replica.changes.stopsServing() && !request.hasTransferLeader()
-                ? RegionErrors.notReady(replica.changes.mergeInProgress())
+        if (replica.changes.stopsServing() && !request.hasTransferLeader()) {
+            return RegionErrors.notReady(replica.changes.mergeInProgress());
+        }
+        // The copies of the locks precede the change in the log, and none after it would take effect.
+        boolean changesLocks = request.hasLockKeys() || request.hasUnlockKeys();
+        return changesLocks
+                        && replica.changes.changesRange()
+                        && !store.failPoints().hit("locks-granted-in-split")
+                ? RegionErrors.notReady("the range of Region " + regionId + " is being changed")
                 : null;
     }
 

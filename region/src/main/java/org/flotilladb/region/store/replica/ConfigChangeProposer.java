@@ -21,6 +21,7 @@ import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.LeaseClock.Lease;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.txn.LockCopies;
 import org.flotilladb.region.store.txn.PendingCommand;
 
 /**
@@ -34,6 +35,7 @@ final class ConfigChangeProposer {
     private final ReplicaState replica;
     private final PendingProposals proposals;
     private final ReplicaReads reads;
+    private final LockCopies locks;
     private final ClusterDirectory cluster;
     private final AdjacentRegions neighbors;
     private final ConsistencyChecker health;
@@ -43,6 +45,7 @@ final class ConfigChangeProposer {
             ReplicaState replica,
             PendingProposals proposals,
             ReplicaReads reads,
+            LockCopies locks,
             ClusterDirectory cluster,
             AdjacentRegions neighbors,
             ConsistencyChecker health,
@@ -50,6 +53,7 @@ final class ConfigChangeProposer {
         this.replica = replica;
         this.proposals = proposals;
         this.reads = reads;
+        this.locks = locks;
         this.cluster = cluster;
         this.neighbors = neighbors;
         this.health = health;
@@ -87,6 +91,10 @@ final class ConfigChangeProposer {
                 || split.getNewPeerIdsCount() != split.getKeysCount() * peers
                 || !areNewIds(split)) {
             command.answer.accept(RegionErrors.busy("a split needs an id for each new Region and each new peer"));
+            return;
+        }
+        if (!locks.copyFrom(split.getKeys(0).toByteArray())) {
+            command.answer.accept(RegionErrors.copiesLocks(region.getId()));
             return;
         }
         Lease lease = replica.group().lease();
@@ -204,6 +212,10 @@ final class ConfigChangeProposer {
             // A transfer that fails costs an election.
             command.answer.accept(RegionErrors.busy(
                     "peer " + request.getPeerId() + " of Region " + region.getId() + " has not caught up yet"));
+            return;
+        }
+        if (!locks.copyAll()) {
+            command.answer.accept(RegionErrors.copiesLocks(region.getId()));
             return;
         }
         replica.node().transferLeader(request.getPeerId(), replica.nowNs());

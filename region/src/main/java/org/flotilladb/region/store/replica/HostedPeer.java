@@ -26,6 +26,11 @@ public interface HostedPeer {
         return true;
     }
 
+    /** Prepares a transfer of the leadership, which must start in the same step. Returns false if it must wait. */
+    default boolean prepareTransfer() {
+        return true;
+    }
+
     /** Publishes to local readers what the next messages reveal to other Stores. */
     default void publish() {}
 

@@ -28,4 +28,7 @@ public interface PeerHost {
 
     /** Registers a peer that has written rows without a log entry. See {@link PendingProposals#answerFinished}. */
     void wroteWithoutLog(long regionId);
+
+    /** Commands have run outside a request, a tick or a round, and may have proposed entries. */
+    void executed(long regionId);
 }

@@ -17,6 +17,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.txn.LockCopies;
 import org.flotilladb.region.store.txn.PeerFences;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.RegionTransactions;
@@ -34,6 +35,7 @@ final class PeerMergeState {
     private final PendingProposals proposals;
     private final ReplicaReads reads;
     private final RegionTransactions txn;
+    private final LockCopies locks;
     private final AdjacentRegions neighbors;
     private final ConsistencyChecker health;
     private final PeerHost host;
@@ -48,6 +50,7 @@ final class PeerMergeState {
             PendingProposals proposals,
             ReplicaReads reads,
             RegionTransactions txn,
+            LockCopies locks,
             AdjacentRegions neighbors,
             ConsistencyChecker health,
             PeerHost host,
@@ -57,6 +60,7 @@ final class PeerMergeState {
         this.proposals = proposals;
         this.reads = reads;
         this.txn = txn;
+        this.locks = locks;
         this.neighbors = neighbors;
         this.health = health;
         this.host = host;
@@ -88,6 +92,10 @@ final class PeerMergeState {
         String behind = changing == null ? notReady() : changing;
         if (behind != null) {
             command.answer.accept(RegionErrors.busy(behind));
+            return;
+        }
+        if (!locks.copyAll() || replica.node().dataBytesAfter(replica.group().applied()) > MAX_CARRIED_BYTES) {
+            command.answer.accept(RegionErrors.copiesLocks(replica.regionId()));
             return;
         }
         // Local reads end before max_ts is copied into the entry: every completed read has raised it.
@@ -290,6 +298,7 @@ final class PeerMergeState {
             changes.targetBefore = null;
             neighbors.merged(replica.regionId(), was, List.copyOf(mergedSources));
             mergedSources.clear();
+            txn.merged();
             reads.publish();
         }
         if (changed) {

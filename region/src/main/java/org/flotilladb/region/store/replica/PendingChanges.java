@@ -78,6 +78,11 @@ final class PendingChanges {
         return mergeInProgress();
     }
 
+    /** Whether a split or merge is proposed or prepared. The entries after it have no effect. */
+    boolean changesRange() {
+        return splitAtIndex > 0 || mergeAtIndex > 0 || keepsLog();
+    }
+
     /** Renews the lease again after the entry of a split was applied. */
     void splitApplied(long index) {
         if (index >= splitAtIndex) {

@@ -87,7 +87,9 @@ public final class PendingProposals implements CommandLog {
         Consumer<RegionResponse> answer = rows.countingFirstVersions(writes, command.answer);
         if (!skipsLog(writes.list())) {
             RegionEntry.Builder entry = RegionEntry.newBuilder().addAllWrites(writes.list());
-            propose(answer, entry, null, bringRows, startTs, keys, response);
+            if (propose(answer, entry, null, bringRows, startTs, keys, response) && command.isGuarded) {
+                replica.guardedIndex = replica.node().lastIndex();
+            }
             return;
         }
         rows.writeWithoutLog(writes);
@@ -127,6 +129,26 @@ public final class PendingProposals implements CommandLog {
         propose(command.answer, entry, null, false, 0, List.of(), response);
     }
 
+    @Override
+    public RegionResponse tryPropose(MvccCommands.Writes writes, Consumer<RegionResponse> answer) {
+        RegionEntry entry = RegionEntry.newBuilder()
+                .setEpoch(replica.region().getEpoch())
+                .addAllWrites(writes.list())
+                .build();
+        RegionResponse refusal = submit(entry, null, false);
+        if (refusal == null) {
+            proposed(entry, 0, List.of(), RegionResponse.getDefaultInstance(), answer);
+        }
+        return refusal;
+    }
+
+    @Override
+    public boolean isRangeSettled() {
+        long rangeVersion = replica.region().getEpoch().getRangeVersion();
+        return !replica.changes.changesRange()
+                && (open.isEmpty() || open.peek().entry.getEpoch().getRangeVersion() == rangeVersion);
+    }
+
     private boolean propose(
             Consumer<RegionResponse> client,
             RegionEntry.Builder builder,
@@ -143,6 +165,16 @@ public final class PendingProposals implements CommandLog {
             txn.wake(keys);
             return false;
         }
+        proposed(entry, startTs, keys, response, client);
+        return true;
+    }
+
+    private void proposed(
+            RegionEntry entry,
+            long startTs,
+            List<LatchedKey> keys,
+            RegionResponse response,
+            Consumer<RegionResponse> client) {
         store.counters().proposed();
         Consumer<RegionResponse> answer = client;
         if (store.failPoints().hit("answered-when-proposed")) {
@@ -151,7 +183,6 @@ public final class PendingProposals implements CommandLog {
         }
         RaftGroup group = replica.group();
         open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
-        return true;
     }
 
     /** Passes an entry to the Raft group. Returns the error if it is not accepted, or null. */

@@ -13,7 +13,7 @@ import org.flotilladb.region.store.mvcc.KeySpan;
  * @param leads whether the replica serves as the leader
  * @param lease the lease of a leader, a usable replica lease, or {@link Lease#NONE}
  * @param visibleIndex the last entry that storage snapshots contain
- * @param awaitedIndex under the lease, no later entry is committed: the commit index of a leader, the last log index of
+ * @param awaitedIndex under the lease, no later entry is committed: the commit index or the last guarded entry of a leader, the last log index of
  *     a lease holder
  * @param unapplied the entries between these two indexes
  * @param heard null if the age of the rows is unknown

@@ -7,6 +7,7 @@ import org.flotilladb.proto.DownPeer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.proto.RegionHeartbeat;
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.Snapshot;
 import org.flotilladb.region.group.GroupMembership;
@@ -21,6 +22,8 @@ import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.txn.CommandExecutor;
+import org.flotilladb.region.store.txn.LockAuthority;
+import org.flotilladb.region.store.txn.LockCopies;
 import org.flotilladb.region.store.txn.LockMemory;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.RegionLeader;
@@ -47,9 +50,11 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
             ReadStates readStates,
             WaitForGraph lockWaits,
             LockMemory lockMemory,
+            LockAuthority lockAuthority,
             VersionPruner pruner) {}
 
     private final StoreResources store;
+    private final PeerHost host;
     private final ConsistencyChecker health;
     private final long createdNs;
     private final DroppedRangeIndex droppedRanges = new DroppedRangeIndex();
@@ -60,6 +65,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     private final RegionTransactions txn;
     private final ReplicaReads reads;
     private final PendingProposals proposals;
+    private final LockCopies lockCopies;
     private final PeerMergeState merges;
     private final CommandAdmission admission;
     private final ServingState servingState;
@@ -71,6 +77,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     /** @param region has only an id if the peer is uninitialized: then a Raft snapshot brings the rest */
     public RegionPeer(Region region, long peerId, StoreResources store, PeerHost host, Shared shared) {
         this.store = store;
+        this.host = host;
         health = shared.health;
         createdNs = store.clock().nanoTime();
         replica = new ReplicaState(region, peerId, shared.cluster, shared.isUnresponsive, store);
@@ -78,14 +85,21 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         hibernation = new PeerHibernation(replica);
         safePoint = new PeerSafePoint(replica::region, shared.pruner, store.failPoints());
         txn = new RegionTransactions(
-                this, store, shared.cluster::freshTimestamp, shared.lockWaits, shared.lockMemory, this::handle);
+                this,
+                store,
+                shared.cluster::freshTimestamp,
+                shared.lockWaits,
+                shared.lockMemory,
+                shared.lockAuthority,
+                this::handle);
         reads = new ReplicaReads(replica, txn, safePoint, shared.readStates, store);
         RowApplier rows = new RowApplier(replica.load, txn, droppedRanges, shared.pruner, store);
         proposals = new PendingProposals(replica, txn, rows, shared.disk, host, store);
-        merges = new PeerMergeState(replica, proposals, reads, txn, shared.neighbors, health, host, store);
-        ConfigChangeProposer changes =
-                new ConfigChangeProposer(replica, proposals, reads, shared.cluster, shared.neighbors, health, host);
-        CommandExecutor commands = new CommandExecutor(txn, proposals, safePoint::allowsRemoval, store);
+        lockCopies = new LockCopies(txn, proposals, store);
+        merges = new PeerMergeState(replica, proposals, reads, txn, lockCopies, shared.neighbors, health, host, store);
+        ConfigChangeProposer changes = new ConfigChangeProposer(
+                replica, proposals, reads, lockCopies, shared.cluster, shared.neighbors, health, host);
+        CommandExecutor commands = new CommandExecutor(txn, proposals, lockCopies, safePoint::allowsRemoval, store);
         admission = new CommandAdmission(replica, reads, safePoint, commands, changes, merges, health, host, store);
         servingState = new ServingState(replica, reads, txn, proposals, admission, shared.cluster, host, store);
         applier = new EntryApplier(replica, servingState, proposals, rows, merges, txn, health, host, store);
@@ -231,6 +245,21 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
         admission.handle(command);
     }
 
+    @Override
+    public void execute(RegionRequest.Builder request) {
+        request.getContextBuilder()
+                .setRegionId(region().getId())
+                .setEpoch(region().getEpoch())
+                .setPeerId(peerId());
+        handle(new PendingCommand(request.build(), response -> {}, store.clock().nanoTime()));
+        executed();
+    }
+
+    @Override
+    public void executed() {
+        host.executed(region().getId());
+    }
+
     public RegionResponse notLeaderError() {
         return replica.notLeaderError();
     }
@@ -301,6 +330,11 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     @Override
     public boolean canServe(long otherPeerId) {
         return witness.hasRows(otherPeerId);
+    }
+
+    @Override
+    public boolean prepareTransfer() {
+        return lockCopies.copyAll();
     }
 
     /** The Store of the leader that this peer follows, or 0. */

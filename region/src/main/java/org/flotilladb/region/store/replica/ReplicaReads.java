@@ -126,7 +126,11 @@ public final class ReplicaReads {
             return replica.node().lastIndex();
         }
         // Without other replicas, a client can see an entry only after it is visible on this Store.
-        return replica.region().getPeersCount() > 1 ? replica.node().commitIndex() : 0;
+        long committed = replica.region().getPeersCount() > 1 ? replica.node().commitIndex() : 0;
+        // However late a guarded entry commits, the next holder of the guard's lock must not read past it.
+        return store.failPoints().hit("guarded-entry-not-awaited")
+                ? committed
+                : Math.max(committed, replica.guardedIndex);
     }
 
     /** Reuses the entries of the last state, which readers may have parsed. No entry is replaced under a lease. */

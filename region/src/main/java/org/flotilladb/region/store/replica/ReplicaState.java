@@ -31,6 +31,8 @@ final class ReplicaState {
 
     /** The term in which this leader serves, or 0. Only {@link ServingState} changes it and the next three. */
     long serveTerm;
+    /** The last entry of this leader whose commit relies on the locks of other transactions, or 0. */
+    long guardedIndex;
 
     boolean removed;
     boolean quarantined;

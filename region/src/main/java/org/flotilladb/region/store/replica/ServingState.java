@@ -86,7 +86,7 @@ final class ServingState {
     private void start(long term, long freshTs) {
         // A second timestamp of the same term is ignored: the reader already depends on the first one.
         if (replica.node().isLeader() && replica.node().term() == term && replica.serveTerm != term) {
-            txn.start(freshTs);
+            txn.start(freshTs, term, replica.node().termOf(replica.node().termStartIndex() - 1));
             replica.serveTerm = term;
             reads.publish();
             host.report(replica.regionId());
@@ -114,6 +114,7 @@ final class ServingState {
     /** Ends serving. Commands that wait are redirected to the new leader. */
     private void stop() {
         replica.serveTerm = 0;
+        replica.guardedIndex = 0;
         timestampRequested = false;
         reads.stop();
         replica.changes.reset();

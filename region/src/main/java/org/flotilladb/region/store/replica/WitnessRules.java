@@ -52,7 +52,7 @@ public final class WitnessRules {
         if (isHere() && replica.node().isLeader()) {
             // A hibernated leader would not notice that a peer with rows has returned.
             replica.wake();
-            replica.group().transferToLongestLog(this::hasRows, nowNs);
+            replica.group().transferToLongestLog(this::hasRows, () -> true, nowNs);
         }
     }
 }

@@ -63,18 +63,26 @@ public final class CommandExecutor {
     private final LockCommands locks;
 
     /** @param allowsRemoval whether the rows of a range that was dropped at a timestamp may be deleted */
-    public CommandExecutor(RegionTransactions txn, CommandLog log, LongPredicate allowsRemoval, StoreResources store) {
+    public CommandExecutor(
+            RegionTransactions txn,
+            CommandLog log,
+            LockCopies copies,
+            LongPredicate allowsRemoval,
+            StoreResources store) {
         this.txn = txn;
         this.log = log;
         this.allowsRemoval = allowsRemoval;
         this.store = store;
         this.validation = new ReadValidation(txn, store);
-        this.locks = new LockCommands(txn, store);
+        this.locks = new LockCommands(txn, copies, store);
     }
 
     public void run(PendingCommand command) {
         RegionRequest request = command.request;
         command.exclusive = false;
+        if (!request.hasGet() && !request.hasBatchGet() && !request.hasScan()) {
+            txn.loadLockCopies();
+        }
         switch (request.getCommandCase()) {
             case GET -> get(command, request.getGet());
             case BATCH_GET -> batchGet(command, request.getBatchGet());
@@ -262,6 +270,7 @@ public final class CommandExecutor {
         }
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, KeyLatches.INVISIBLE);
         txn.latches.acquire(keys, hold);
+        LockCopies.deleteWith(writes, txn.memoryLocks, keys, startTs);
         log.propose(command, writes, false, startTs, keys, response);
     }
 
@@ -305,6 +314,13 @@ public final class CommandExecutor {
                         .build());
                 return;
             }
+        }
+        if (!writes.isEmpty()
+                && !txn.confirms(
+                        command,
+                        request.getGuardsList(),
+                        error -> RegionResponse.newBuilder().setCommit(answer.setError(error)))) {
+            return;
         }
         if (!writes.isEmpty() && request.getWithPrimary()) {
             store.counters().twoPhaseCommit();

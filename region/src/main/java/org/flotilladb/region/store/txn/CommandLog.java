@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.store.mvcc.MvccCommands;
@@ -21,6 +22,12 @@ public interface CommandLog {
             RegionResponse response);
 
     void proposeUnlatched(PendingCommand command, RegionEntry.Builder entry, RegionResponse response);
+
+    /** Proposes writes that need no latches. Returns null, or the error if the log refuses them; the answer is then not used. */
+    RegionResponse tryPropose(MvccCommands.Writes writes, Consumer<RegionResponse> answer);
+
+    /** Whether no split or merge can void the entries that are proposed, or the next one. */
+    boolean isRangeSettled();
 
     /** The last index of the log. Followers learn soon that it is committed, because a reader waits for it there. */
     long closeIndex();

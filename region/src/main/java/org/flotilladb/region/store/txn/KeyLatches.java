@@ -76,6 +76,12 @@ public final class KeyLatches {
         return latch != null && (latch.exclusive != null || !shared);
     }
 
+    /** Whether an entry of this transaction has the key exclusively. */
+    boolean isHeldBy(byte[] key, long startTs) {
+        Latch latch = find(key);
+        return latch != null && latch.exclusive != null && latch.exclusive.startTs == startTs;
+    }
+
     boolean holds(byte[] key) {
         return find(key) != null;
     }

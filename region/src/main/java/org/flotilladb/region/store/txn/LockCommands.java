@@ -8,6 +8,7 @@ import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.LockKeysRequest;
 import org.flotilladb.proto.LockKeysResponse;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.proto.UnlockKeysResponse;
@@ -19,21 +20,33 @@ import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.WriteRecord;
+import org.flotilladb.region.store.txn.MemoryLocks.LockHolder;
+import org.flotilladb.region.store.txn.MemoryLocks.RowLock;
 
 /**
  * Executes the commands on locks in the leader's memory. A command that finds a key locked waits in
  * {@link LockWaitQueue}. Used by the loop alone, on a leader that serves.
  */
 final class LockCommands {
+    private static final RegionResponse UNLOCKED = RegionResponse.newBuilder()
+            .setUnlockKeys(UnlockKeysResponse.getDefaultInstance())
+            .build();
+
     private final RegionTransactions txn;
+    private final LockCopies copies;
     private final StoreResources store;
 
-    LockCommands(RegionTransactions txn, StoreResources store) {
+    LockCommands(RegionTransactions txn, LockCopies copies, StoreResources store) {
         this.txn = txn;
+        this.copies = copies;
         this.store = store;
     }
 
     void lock(PendingCommand command, LockKeysRequest request) {
+        if (request.getKeep() && request.hasGuard()) {
+            guard(command, request);
+            return;
+        }
         if (request.getKeep()) {
             renew(command, request);
             return;
@@ -94,11 +107,14 @@ final class LockCommands {
                 }
             }
         }
-        long expiresNs = nowNs + request.getTtlMs() * 1_000_000L;
+
         for (int i = 0; i < versions.size(); i++) {
             ByteString each = request.getKeys(i);
             byte[] key = each.toByteArray();
-            txn.memoryLocks.acquire(key, request.getPrimary().toByteArray(), startTs, expiresNs);
+            RowLock granted = txn.lock(key, request, nowNs);
+            if (request.hasOwner() && versions.size() == 1) {
+                answer.setGrant(granted.grant);
+            }
             Pair newest = versions.get(i);
             long newestTs = newest == null ? 0 : MvccKeys.commitTs(newest.key());
             answer.setNewestCommitTs(Math.max(answer.getNewestCommitTs(), newestTs));
@@ -139,18 +155,60 @@ final class LockCommands {
     }
 
     private void renew(PendingCommand command, LockKeysRequest request) {
-        long expiresNs = store.clock().nanoTime() + request.getTtlMs() * 1_000_000L;
+        long nowNs = store.clock().nanoTime();
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
             if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
             if (isFree(key, request.getStartTs())) {
-                txn.memoryLocks.acquire(key, request.getPrimary().toByteArray(), request.getStartTs(), expiresNs);
+                txn.lock(key, request, nowNs);
             }
         }
-        answerLocks(
-                command, LockKeysResponse.newBuilder().setHeld(txn.memoryLocks.renew(request.getStartTs(), expiresNs)));
+        LockHolder holder = txn.memoryLocks.transaction(request.getStartTs());
+        if (holder != null) {
+            holder.extend(nowNs, request.getTtlMs());
+        }
+        answerLocks(command, LockKeysResponse.newBuilder().setHeld(holder == null ? 0 : holder.keys.size()));
+    }
+
+    /** Copies locks to the log, if their transaction has had them without a break. */
+    private void guard(PendingCommand command, LockKeysRequest request) {
+        List<byte[]> keys =
+                request.getKeysList().stream().map(ByteString::toByteArray).toList();
+        for (byte[] key : keys) {
+            if (command.rejectOutside(txn.region(), key)) {
+                return;
+            }
+            if (txn.latches.blocks(key, false)) {
+                txn.waitQueue.park(command, key, Long.MAX_VALUE);
+                return;
+            }
+        }
+        if (keys.isEmpty() || !keys.stream().allMatch(key -> isUnbroken(key, request))) {
+            answerLocks(
+                    command,
+                    LockKeysResponse.newBuilder()
+                            .addErrors(KeyError.newBuilder().setAborted("the lock has ended with its leader")));
+            return;
+        }
+        for (byte[] key : keys) {
+            RowLock lock = txn.lock(key, request, store.clock().nanoTime());
+            lock.grant = request.getGuard();
+            lock.holder.guards = true;
+        }
+        copies.copy(keys, command.answer);
+    }
+
+    private boolean isUnbroken(byte[] key, LockKeysRequest request) {
+        long startTs = request.getStartTs();
+        RowLock own = txn.memoryLocks.own(key, startTs);
+        if (own != null && (own.holder.hasEnded || own.grant.equals(request.getGuard()))) {
+            return !own.holder.hasEnded;
+        }
+        return isFree(key, startTs)
+                && (txn.history.isUntouched(key, startTs, request.getGuard(), MvccCommands.newest(txn.reader(), key))
+                        || store.failPoints().hit("lock-history-unseen"));
     }
 
     /**
@@ -185,18 +243,34 @@ final class LockCommands {
         txn.waitQueue
                 .removeLockRequests(startTs, keys)
                 .forEach(late -> answerLocks(late, LockKeysResponse.newBuilder().setTimedOut(true)));
-        List<byte[]> released = new ArrayList<>();
-        if (keys.isEmpty()) {
-            released.addAll(txn.memoryLocks.releaseAll(startTs));
+        LockHolder holder = txn.memoryLocks.transaction(startTs);
+        if (holder != null
+                && holder.guards
+                && request.getRevokes()
+                && !store.failPoints().hit("abandoned-guard-not-revoked")) {
+            // No process has this name, so the next tick has the locks revoked.
+            holder.process = LockOwner.getDefaultInstance();
+            holder.expiresNs = store.clock().nanoTime();
+            command.answer.accept(UNLOCKED);
+            return;
         }
-        for (byte[] key : keys) {
-            if (txn.memoryLocks.release(key, startTs)) {
-                released.add(key);
+        List<byte[]> released = new ArrayList<>(keys.isEmpty() && holder != null ? holder.keys : keys);
+        released.removeIf(key -> txn.memoryLocks.own(key, startTs) == null);
+        List<byte[]> copied = new ArrayList<>();
+        for (byte[] key : released) {
+            RowLock lock = txn.memoryLocks.get(key);
+            if (lock != null && lock.hasCopy()) {
+                copied.add(key);
+            } else {
+                txn.memoryLocks.release(key, startTs);
             }
         }
-        command.answer.accept(RegionResponse.newBuilder()
-                .setUnlockKeys(UnlockKeysResponse.getDefaultInstance())
-                .build());
+        if (copied.isEmpty()) {
+            command.answer.accept(UNLOCKED);
+        } else {
+            copies.release(
+                    copied, startTs, response -> command.answer.accept(response.hasError() ? response : UNLOCKED));
+        }
         released.forEach(txn.waitQueue::wake);
     }
 }

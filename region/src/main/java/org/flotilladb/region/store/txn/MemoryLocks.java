@@ -3,54 +3,122 @@ package org.flotilladb.region.store.txn;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.LockInfo;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.MutationKind;
 
 /**
- * Pessimistic locks that exist only in the leader's memory: those of FOR UPDATE and of the rows that an explicit
- * transaction has written. If they are lost, a transaction may fail with a conflict at commit, but results stay
- * correct: prewrite compares versions with the for_update_ts of each key. All locks of a transaction expire together,
- * unless its client renews them. Used by the loop only.
+ * The row locks of a Region in its leader's memory: those of FOR UPDATE and of the rows that an explicit transaction has
+ * written. Some have a {@link LockCopies copy} in the log. All locks of a transaction become overdue together, unless its
+ * client renews them. Used by the loop only.
  */
 final class MemoryLocks {
     /** A transaction with all its locks in this Region. */
-    private static final class Owner {
-        private final long startTs;
+    static final class LockHolder {
+        final long startTs;
+        final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         private final byte[] primary;
-        private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-        private long expiresNs;
 
-        private Owner(long startTs, byte[] primary) {
+        /** Null for a client of an earlier release, whose locks end when they are overdue. */
+        LockOwner process;
+
+        long ttlMs;
+        long expiresNs;
+
+        /** Whether commits of other transactions may rely on some of these locks. */
+        boolean guards;
+
+        /** Whether the locks are about to be released without the consent of the transaction. */
+        boolean hasEnded;
+
+        private int copies;
+
+        private LockHolder(long startTs, byte[] primary, LockOwner process) {
             this.startTs = startTs;
             this.primary = primary;
+            this.process = process;
+        }
+
+        boolean lacksCopies() {
+            return copies < keys.size();
+        }
+
+        void extend(long fromNs, long byMs) {
+            ttlMs = byMs;
+            expiresNs = Math.max(expiresNs, fromNs + byMs * 1_000_000L);
         }
     }
 
-    private final TreeMap<byte[], Owner> locks = new TreeMap<>(Arrays::compareUnsigned);
-    private final TreeMap<Long, Owner> owners = new TreeMap<>();
+    /** The lock of one key. */
+    static final class RowLock {
+        final LockHolder holder;
 
-    /**
-     * The start timestamp of another transaction that holds the key, or 0. An expired lock counts until {@link #expire}
-     * releases it, so that waiting transactions come first.
-     */
-    long holder(byte[] key, long startTs) {
-        if (locks.isEmpty()) {
-            return 0;
+        /** The leader since whose grant the transaction has had the lock without a break. */
+        LockGrant grant;
+
+        private boolean hasCopy;
+
+        private RowLock(LockHolder holder, LockGrant grant) {
+            this.holder = holder;
+            this.grant = grant;
         }
-        Owner owner = locks.get(key);
-        return owner == null || owner.startTs == startTs ? 0 : owner.startTs;
+
+        boolean hasCopy() {
+            return hasCopy;
+        }
+
+        void noteCopy() {
+            holder.copies += hasCopy ? 0 : 1;
+            hasCopy = true;
+        }
+    }
+
+    private final TreeMap<byte[], RowLock> locks = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<Long, LockHolder> holders = new TreeMap<>();
+
+    /** The start timestamp of another transaction that holds the key, or 0. An overdue lock counts until it is released. */
+    long holder(byte[] key, long startTs) {
+        RowLock lock = get(key);
+        return lock == null || lock.holder.startTs == startTs ? 0 : lock.holder.startTs;
+    }
+
+    /** Null if the key is free. */
+    RowLock get(byte[] key) {
+        return locks.isEmpty() ? null : locks.get(key);
+    }
+
+    /** Null unless the transaction holds the key. */
+    RowLock own(byte[] key, long startTs) {
+        RowLock lock = get(key);
+        return lock != null && lock.holder.startTs == startTs ? lock : null;
+    }
+
+    /** Null if the transaction has no lock. */
+    LockHolder transaction(long startTs) {
+        return holders.get(startTs);
+    }
+
+    Collection<LockHolder> transactions() {
+        return holders.values();
+    }
+
+    boolean hasCopies(long startTs) {
+        LockHolder holder = holders.isEmpty() ? null : holders.get(startTs);
+        return holder != null && holder.copies > 0;
     }
 
     LockInfo info(byte[] key) {
-        Owner owner = locks.get(key);
+        LockHolder holder = locks.get(key).holder;
         return LockInfo.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
-                .setPrimary(UnsafeByteOperations.unsafeWrap(owner.primary))
-                .setStartTs(owner.startTs)
+                .setPrimary(UnsafeByteOperations.unsafeWrap(holder.primary))
+                .setStartTs(holder.startTs)
                 .setKind(MutationKind.LOCK)
                 .setInMemory(true)
                 .build();
@@ -65,66 +133,31 @@ final class MemoryLocks {
         return matches ? info(key) : null;
     }
 
-    /** Locks a key that no other transaction holds. */
-    void acquire(byte[] key, byte[] primary, long startTs, long expiresNs) {
-        Owner owner = owners.computeIfAbsent(startTs, start -> new Owner(start, primary));
-        owner.expiresNs = Math.max(owner.expiresNs, expiresNs);
-        owner.keys.add(key);
-        locks.put(key, owner);
-    }
-
-    /** Extends the locks of a transaction and returns their number. */
-    int renew(long startTs, long expiresNs) {
-        Owner owner = owners.get(startTs);
-        if (owner == null) {
-            return 0;
-        }
-        owner.expiresNs = Math.max(owner.expiresNs, expiresNs);
-        return owner.keys.size();
+    /** Locks a key that no other transaction holds. The caller {@link LockHolder#extend extends} the holder. */
+    RowLock acquire(byte[] key, byte[] primary, long startTs, LockOwner process, LockGrant grant) {
+        return locks.computeIfAbsent(key, free -> {
+            LockHolder holder = holders.computeIfAbsent(startTs, start -> new LockHolder(start, primary, process));
+            holder.keys.add(key);
+            return new RowLock(holder, grant);
+        });
     }
 
     /** Returns whether the transaction held the key. */
     boolean release(byte[] key, long startTs) {
-        if (locks.isEmpty()) {
-            return false;
+        RowLock lock = own(key, startTs);
+        if (lock != null) {
+            remove(key, lock);
         }
-        Owner owner = locks.get(key);
-        if (owner == null || owner.startTs != startTs) {
-            return false;
-        }
-        remove(key, owner);
-        return true;
+        return lock != null;
     }
 
-    private void remove(byte[] key, Owner owner) {
+    private void remove(byte[] key, RowLock lock) {
         locks.remove(key);
-        owner.keys.remove(key);
-        if (owner.keys.isEmpty()) {
-            owners.remove(owner.startTs);
+        lock.holder.keys.remove(key);
+        lock.holder.copies -= lock.hasCopy ? 1 : 0;
+        if (lock.holder.keys.isEmpty()) {
+            holders.remove(lock.holder.startTs);
         }
-    }
-
-    /** Releases all locks of the transaction and returns their keys. */
-    List<byte[]> releaseAll(long startTs) {
-        Owner owner = owners.remove(startTs);
-        if (owner == null) {
-            return List.of();
-        }
-        owner.keys.forEach(locks::remove);
-        return List.copyOf(owner.keys);
-    }
-
-    /** Releases expired locks and returns their keys. */
-    List<byte[]> expire(long nowNs) {
-        List<Long> expired = new ArrayList<>();
-        for (Owner owner : owners.values()) {
-            if (owner.expiresNs <= nowNs) {
-                expired.add(owner.startTs);
-            }
-        }
-        List<byte[]> released = new ArrayList<>();
-        expired.forEach(startTs -> released.addAll(releaseAll(startTs)));
-        return released;
     }
 
     /** Releases the locks on all keys that do not match. */
@@ -140,6 +173,6 @@ final class MemoryLocks {
 
     void clear() {
         locks.clear();
-        owners.clear();
+        holders.clear();
     }
 }

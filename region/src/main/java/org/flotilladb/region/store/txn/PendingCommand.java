@@ -35,6 +35,9 @@ public final class PendingCommand {
     boolean exclusive;
     /** When the command stops waiting for a lock. {@link Long#MAX_VALUE} for a latch: every latch is released soon. */
     long waitDeadlineNs;
+    /** Whether the command commits under the locks of other transactions. */
+    public boolean isGuarded;
+
     /** The current or last wait for a lock, or null. */
     WaitForGraph.Wait wait;
     /** The transaction whose lock in the data store last blocked this command, and since when. */

@@ -7,6 +7,7 @@ import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.KeyError;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
@@ -82,7 +83,11 @@ final class PrewriteCommand {
                 && checkOwnRecords()
                 && checkFences()
                 && checkMemoryLocks()
-                && checkConflicts();
+                && checkConflicts()
+                && txn.confirms(
+                        command,
+                        request.getGuardsList(),
+                        error -> RegionResponse.newBuilder().setPrewrite(answer.addErrors(error)));
         if (!passed) {
             return;
         }
@@ -277,7 +282,8 @@ final class PrewriteCommand {
         txn.latches.acquire(keys, hold);
         MvccCommands.Writes writes = new MvccCommands.Writes();
         for (Write write : remaining) {
-            MvccCommands.prewrite(write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, writes);
+            MvccCommands.prewrite(
+                    write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, null, owner(), writes);
         }
         propose(writes, keys, answer.setMinCommitTs(minCommitTs));
     }
@@ -297,11 +303,15 @@ final class PrewriteCommand {
             List<ByteString> secondaries =
                     write.mutation.getKey().equals(request.getPrimary()) ? request.getSecondariesList() : List.of();
             MvccCommands.prewrite(
-                    write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, writes);
+                    write.mutation, primary, startTs, request.getTtlMs(), minCommitTs, secondaries, owner(), writes);
         }
         answer.setHasWaiters(!txn.waitQueue.isEmpty() || txn.leader.hasLeaseHolders());
         // After a merge, a repeated request can have keys that were locked before.
         propose(writes, keys, answer.setMinCommitTs(Math.max(minCommitTs, answer.getMinCommitTs())));
+    }
+
+    private LockOwner owner() {
+        return request.hasOwner() ? request.getOwner() : null;
     }
 
     /** Proposes a one-phase commit. The leader chooses the commit timestamp. */
@@ -346,6 +356,7 @@ final class PrewriteCommand {
     private void propose(MvccCommands.Writes writes, List<LatchedKey> held, PrewriteResponse.Builder response) {
         boolean bringRows =
                 !request.getMakesRoom() && request.getMutationsList().stream().anyMatch(PrewriteCommand::bringsRow);
+        LockCopies.deleteWith(writes, txn.memoryLocks, held, startTs);
         log.propose(
                 command,
                 writes,

@@ -3,12 +3,22 @@ package org.flotilladb.region.store.txn;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import org.flotilladb.proto.KeyError;
+import org.flotilladb.proto.LockGrant;
+import org.flotilladb.proto.LockKeysRequest;
+import org.flotilladb.proto.OverdueLocks;
 import org.flotilladb.proto.Region;
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
+import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.txn.MemoryLocks.LockHolder;
+import org.flotilladb.region.store.txn.MemoryLocks.RowLock;
 
 /**
  * Owns what the leader of a Region keeps in memory for transactions: latches, locks, waiting commands, proposed fences and
@@ -16,8 +26,16 @@ import org.flotilladb.region.store.common.StoreResources;
  * alone, except for the methods that say "any thread".
  */
 public final class RegionTransactions {
+    /** The key in whose queue commits wait for the confirmation of their guards. No row has it. */
+    private static final byte[] CONFIRMATION = {};
+
+    /** The response must arrive before the timeout of the client. */
+    private static final int MAX_CONFIRMATION_WAITS = 2;
+
     final KeyLatches latches = new KeyLatches();
     final MemoryLocks memoryLocks = new MemoryLocks();
+    final LockHistory history = new LockHistory();
+    final LockAuthority authority;
     final LockWaitQueue waitQueue;
     final PeerFences fences;
     final RegionLeader leader;
@@ -33,6 +51,12 @@ public final class RegionTransactions {
 
     private boolean readerEnded;
 
+    /** Names this leader in the locks that it grants. */
+    private LockGrant grant;
+
+    /** Since when the range may have copies of locks that are not in memory; null if it has none. */
+    private Long unloadedSinceNs;
+
     /**
      * @param timestamps requests a timestamp from the Placement Driver
      * @param resume executes a command again after its wait
@@ -43,11 +67,13 @@ public final class RegionTransactions {
             Consumer<LongConsumer> timestamps,
             WaitForGraph lockWaits,
             LockMemory lockMemory,
+            LockAuthority authority,
             Consumer<PendingCommand> resume) {
         this.leader = leader;
         this.store = store;
         this.timestamps = timestamps;
         this.lockMemory = lockMemory;
+        this.authority = authority;
         this.waitQueue = new LockWaitQueue(leader, latches, memoryLocks, lockWaits, resume);
         this.fences = new PeerFences(store.failPoints());
     }
@@ -76,8 +102,20 @@ public final class RegionTransactions {
         return maxTs.get();
     }
 
-    /** Starts a term, with a timestamp that was requested after an entry of this term was applied. */
-    public void start(long freshTs) {
+    /**
+     * Starts a term.
+     *
+     * @param freshTs was requested after an entry of this term was applied
+     * @param previousTerm that of the entry before the first one of this term; not above 0 if it is unknown
+     */
+    public void start(long freshTs, long term, long previousTerm) {
+        long nowNs = store.clock().nanoTime();
+        grant = LockGrant.newBuilder()
+                .setRegionId(region().getId())
+                .setTerm(term)
+                .build();
+        history.begin(grant.toBuilder().setTerm(previousTerm).build(), freshTs, nowNs);
+        unloadedSinceNs = nowNs;
         raiseMaxTs(freshTs);
         openReader(freshTs);
     }
@@ -89,6 +127,73 @@ public final class RegionTransactions {
         fences.reset();
         latches.clear();
         memoryLocks.clear();
+        history.end();
+    }
+
+    /** Called when the Region has taken over the keys of another one. */
+    public void merged() {
+        history.end();
+        unloadedSinceNs = store.clock().nanoTime();
+    }
+
+    /** Called before each command that depends on row locks. Most Regions never have one. */
+    void loadLockCopies() {
+        if (unloadedSinceNs != null && !store.failPoints().hit("lock-copies-not-loaded")) {
+            LockCopies.load(store.data(), region(), memoryLocks, unloadedSinceNs);
+        }
+        unloadedSinceNs = null;
+    }
+
+    /** Locks a key that no other transaction holds. */
+    RowLock lock(byte[] key, LockKeysRequest request, long nowNs) {
+        history.locked(key, request.getStartTs(), nowNs);
+        RowLock lock = memoryLocks.acquire(
+                key,
+                request.getPrimary().toByteArray(),
+                request.getStartTs(),
+                request.hasOwner() ? request.getOwner() : null,
+                grant);
+        lock.holder.extend(nowNs, request.getTtlMs());
+        return lock;
+    }
+
+    /**
+     * Checks that the guards of a commit still have their locks. The proposal must follow in the same step.
+     *
+     * @return false if the command waits, or has its response
+     */
+    boolean confirms(PendingCommand command, List<Long> guards, Function<KeyError, RegionResponse.Builder> rejection) {
+        if (guards.isEmpty() || store.failPoints().hit("guards-unchecked")) {
+            return true;
+        }
+        authority.refresh(guards);
+        long revoked = authority.firstRevoked(guards);
+        if (revoked != 0) {
+            command.answer.accept(rejection
+                    .apply(KeyError.newBuilder().setRevokedGuard(revoked).build())
+                    .build());
+            return false;
+        }
+        command.isGuarded = authority.areConfirmed(guards);
+        if (!command.isGuarded) {
+            awaitConfirmation(command);
+        }
+        return command.isGuarded;
+    }
+
+    private void awaitConfirmation(PendingCommand command) {
+        long nowNs = store.clock().nanoTime();
+        long validityNs = store.leases().confirmationNs();
+        if (nowNs - command.arrivedNs > MAX_CONFIRMATION_WAITS * validityNs) {
+            command.answer.accept(RegionErrors.notReady(
+                    "the Placement Driver has not confirmed the locks that the commit relies on"));
+            return;
+        }
+        waitQueue.park(command, CONFIRMATION, nowNs + validityNs / 2);
+        authority.afterConfirmation(region().getId(), () -> {
+            waitQueue.wake(CONFIRMATION);
+            leader.executed();
+        });
     }
 
     public void rejectWaiting(RegionResponse error) {
@@ -97,9 +202,37 @@ public final class RegionTransactions {
 
     public void tick(long nowNs) {
         if (memoryLocks.size() > 0) {
-            memoryLocks.expire(nowNs).forEach(waitQueue::wake);
+            memoryLocks.transactions().stream()
+                    .filter(holder -> holder.hasEnded || holder.expiresNs <= nowNs)
+                    .toList()
+                    .forEach(this::overdue);
         }
         waitQueue.expire(nowNs);
+    }
+
+    private void overdue(LockHolder holder) {
+        if (holder.process == null || holder.hasEnded) {
+            end(holder);
+            return;
+        }
+        OverdueLocks question = OverdueLocks.newBuilder()
+                .setStartTs(holder.startTs)
+                .setOwner(holder.process)
+                .setGuards(holder.guards)
+                .build();
+        authority.overdue(question, () -> {
+            LockHolder now = memoryLocks.transaction(question.getStartTs());
+            if (now != null && now.guards == question.getGuards()) {
+                end(now);
+            }
+        });
+    }
+
+    /** Like the rollback of a client, which may have to wait. The next tick repeats it. */
+    private void end(LockHolder holder) {
+        holder.hasEnded = true;
+        leader.execute(RegionRequest.newBuilder()
+                .setUnlockKeys(UnlockKeysRequest.newBuilder().setStartTs(holder.startTs)));
     }
 
     public boolean needsTicks() {
@@ -118,7 +251,7 @@ public final class RegionTransactions {
         keys.forEach(held -> waitQueue.wake(held.key()));
     }
 
-    /** Releases the locks on keys that a split moved to another Region, and wakes the commands that wait for them. */
+    /** Forgets the locks on keys that a split moved to another Region, and wakes the commands that wait for them. */
     public void releaseMovedKeys() {
         Predicate<byte[]> stays = key -> RegionData.contains(region(), key);
         memoryLocks.releaseAllExcept(stays);

@@ -52,7 +52,11 @@ final class DatabaseRights implements AccessRights {
                             LIST_REGIONS,
                             FIND_REGION,
                             LIST_OPERATORS,
-                            ANNOUNCE -> true;
+                            ANNOUNCE,
+                            RENEW_LEASE,
+                            CONFIRM_GUARDS -> true;
+                    case JUDGE_LOCKS ->
+                        !request.getPlacementRequest().getJudgeLocks().getRevokes();
                     case AUDIT ->
                         request.getPlacementRequest().getAudit().getDatabase().equals(database);
                     case INQUIRY ->

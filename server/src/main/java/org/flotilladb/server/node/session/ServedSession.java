@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.driver.jdbc.HostedSession;
@@ -82,6 +83,7 @@ final class ServedSession {
     private @Nullable String whyEnded;
 
     private volatile boolean isTerminated;
+    private volatile boolean isClosedByClient;
     private Runnable afterClose = () -> {};
 
     ServedSession(SessionOwner owner, long answerTimeoutMs) {
@@ -279,6 +281,26 @@ final class ServedSession {
         }
     }
 
+    /** Responds with `gone` unless the locks of FOR UPDATE have their copies, or the client has ended their transaction. */
+    void copyLocks(long startTs, Responder to) {
+        SessionOperations known = operations;
+        CompletableFuture<?> copied = known == null
+                ? CompletableFuture.completedFuture(null)
+                : known.guards().copy(startTs);
+        var unused = copied.whenComplete((done, failure) -> {
+            String why = failure != null ? String.valueOf(failure.getMessage()) : whyEnded();
+            respond(
+                    to,
+                    why == null
+                            ? SessionResponse.newBuilder()
+                            : SessionResponse.newBuilder().setGone(why));
+        });
+    }
+
+    private synchronized @Nullable String whyEnded() {
+        return whyEnded;
+    }
+
     void throttle(int pauseMs) {
         SessionOperations known = operations;
         if (known != null) {
@@ -333,6 +355,7 @@ final class ServedSession {
     synchronized void end(String why, Runnable action) {
         if (whyEnded == null) {
             afterClose = action;
+            isClosedByClient = true;
             end(why);
         } else {
             action.run();
@@ -358,6 +381,9 @@ final class ServedSession {
         SessionOperations known = operations;
         operations = null;
         try {
+            if (known != null && !isClosedByClient) {
+                known.guards().abandon();
+            }
             if (known != null) {
                 known.close();
             }

@@ -114,6 +114,8 @@ public final class SessionHost implements AutoCloseable {
             } else if (request.getAction() == SessionAction.SESSION_CANCEL) {
                 session.cancel(request.getOperation());
                 ServedSession.respond(responder, SessionResponse.newBuilder());
+            } else if (request.getAction() == SessionAction.SESSION_COPY_LOCKS) {
+                session.copyLocks(request.getOperation(), responder);
             } else if (request.getAction() == SessionAction.SESSION_CLOSE) {
                 own.remove(request.getSession());
                 session.end("it was closed", () -> ServedSession.respond(responder, SessionResponse.newBuilder()));

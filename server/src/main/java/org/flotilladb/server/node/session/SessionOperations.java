@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.flotilladb.driver.jdbc.HostedSession;
 import org.flotilladb.driver.jdbc.HostedSession.KeyColumns;
 import org.flotilladb.driver.jdbc.HostedSession.UpdateResult;
+import org.flotilladb.driver.keyspace.HostedGuards;
 import org.flotilladb.driver.keyspace.MarkerGate;
 import org.flotilladb.driver.session.LobParts;
 import org.flotilladb.engine.MovableSession;
@@ -119,6 +120,7 @@ final class SessionOperations implements MarkerGate.Announcements {
     /** The client forgets these settings with any final response, so they come first. */
     void applySettings(SessionRequest request) throws SQLException {
         gate.operationBegins(false, false);
+        gate.guards().operationBegins(request);
         if (request.hasAutoCommit()) {
             statements.connection().setAutoCommit(request.getAutoCommit());
         }
@@ -280,6 +282,7 @@ final class SessionOperations implements MarkerGate.Announcements {
     void complete(SessionResponse.Builder response) throws SQLException {
         result = null;
         response.setInTransaction(session.inTransaction());
+        gate.guards().operationEnds(response);
         KeptState state = session.keptState();
         if (state != sentState
                 || session.getAutoCommit() != sentSnapshot.getAutoCommit()
@@ -339,6 +342,11 @@ final class SessionOperations implements MarkerGate.Announcements {
 
     boolean getAutoCommit() {
         return session.getAutoCommit();
+    }
+
+    /** Any thread. */
+    HostedGuards guards() {
+        return gate.guards();
     }
 
     /** Any thread. */

@@ -273,7 +273,7 @@ final class ReplicaModel {
                 for (boolean more = cursor.seek(lower); more; more = cursor.next()) {
                     sum += hash(row(family, cursor.key()), cursor.value());
                     rows++;
-                    if (family == KvStore.Family.LOCK) {
+                    if (family == KvStore.Family.LOCK && !MvccKeys.isLockCopy(cursor.key())) {
                         oldestLock = Math.min(
                                 oldestLock, LockRecord.decode(cursor.value()).startTs());
                     }

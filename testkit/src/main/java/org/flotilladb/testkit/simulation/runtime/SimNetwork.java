@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import java.io.PrintStream;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
@@ -29,6 +30,7 @@ public final class SimNetwork {
 
     private PrintStream trace;
     private Listener listener = (from, message) -> {};
+    private UnaryOperator<Envelope> filter = UnaryOperator.identity();
     private int lossPerMille;
     private int repeatPerMille;
     private int latePerMille;
@@ -56,6 +58,11 @@ public final class SimNetwork {
 
     public void listen(Listener receiver) {
         listener = receiver;
+    }
+
+    /** Replaces each one-way message, so that a scenario can lose a part of it. */
+    public void filter(UnaryOperator<Envelope> replacement) {
+        filter = replacement;
     }
 
     private void traced(String from, String to, String what, Envelope message) {
@@ -202,7 +209,7 @@ public final class SimNetwork {
             if (!node.maySend()) {
                 return;
             }
-            byte[] bytes = message.toByteArray();
+            byte[] bytes = filter.apply(message).toByteArray();
             hash.event(2, bytes.length, bytes);
             traced(self, address, "sends", message);
             if (lost(self, address)) {
@@ -254,7 +261,7 @@ public final class SimNetwork {
                 if (cutNow(self, address) || asleep(to.node)) {
                     return;
                 }
-                to.node.run(() -> to.handler.onRequest(parse(bytes), response -> {
+                to.node.run(() -> to.handler.onRequest(parse(bytes), () -> !node.dead(), response -> {
                     if (to.node.dead()) {
                         return;
                     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
@@ -15,7 +16,7 @@ import org.flotilladb.testkit.simulation.runtime.SimTime;
 /**
  * Records the lock requests of the {@link LockSession}s and checks the responses. If a transaction fails because of a
  * deadlock, it must have been the youngest one in an existing cycle. Without faults, each cycle must end soon.
- * Increments under a lock must not be lost.
+ * Increments under a lock must not be lost. In a run without faults, no lock may end before its transaction.
  */
 public final class DeadlockOracle {
     /**
@@ -90,13 +91,15 @@ public final class DeadlockOracle {
     private final SimTime time;
     private final SimHistory history;
     private final FaultCounts counts;
+    private final boolean hasFaults;
     private final List<Locker> lockers = new ArrayList<>();
     private final TreeMap<String, Long> added = new TreeMap<>();
     private final TreeMap<String, Long> maybeAdded = new TreeMap<>();
     /** The end of the last fault; {@link Long#MAX_VALUE} during faults. */
     private long noFaultsSinceNs = Long.MAX_VALUE;
 
-    public DeadlockOracle(SimTime time, SimHistory history, FaultCounts counts) {
+    public DeadlockOracle(SimTime time, SimHistory history, FaultCounts counts, boolean hasFaults) {
+        this.hasFaults = hasFaults;
         this.time = time;
         this.history = history;
         this.counts = counts;
@@ -136,6 +139,12 @@ public final class DeadlockOracle {
         Wait wait = locker.last();
         wait.untilNs = time.nowNs();
         if (failure == null) {
+            Locker other = holder(wait.row);
+            boolean lasts = !hasFaults
+                    && locker.transaction.client().placement().clusterVersion() >= ClusterVersion.LASTING_LOCKS;
+            if (lasts && other != null && !other.transaction.isOver()) {
+                history.violated(locker + " has got the lock of " + other + " in a run without faults");
+            }
             locker.locked.add(wait.row);
             return;
         }

@@ -15,6 +15,7 @@ import org.flotilladb.proto.PlacementSettings;
  * @param mergeAfterNs a Region is not merged for this time after its range has changed, since a recent split probably
  *     had a reason
  * @param retentionMs the minimum time for which overwritten and deleted versions are kept
+ * @param lockLeaseMs how long a process that is connected, but silent, keeps its row locks
  */
 public record PlacementPolicy(
         int replicas,
@@ -25,7 +26,8 @@ public record PlacementPolicy(
         boolean balance,
         long mergeBelowBytes,
         long mergeAfterNs,
-        long retentionMs) {
+        long retentionMs,
+        long lockLeaseMs) {
     /** The maximum number of replicas. */
     public static final int MAX_REPLICAS = 9;
 
@@ -35,11 +37,16 @@ public record PlacementPolicy(
     /** 100 days. */
     private static final long MAX_RETENTION_MS = 8_640_000_000L;
 
+    /** A process that has ended keeps its locks nearly as long. */
+    private static final long MIN_LOCK_LEASE_MS = 2000;
+    /** One day. */
+    private static final long MAX_LOCK_LEASE_MS = 86_400_000;
+
     private static final long MS = 1_000_000L;
     private static final long MAX_MS = Long.MAX_VALUE / MS / 4;
 
     public static final PlacementPolicy DEFAULT =
-            new PlacementPolicy(3, 30 * 60_000 * MS, 10_000 * MS, 4, 16, true, 0, 10 * 60_000 * MS, 600_000);
+            new PlacementPolicy(3, 30 * 60_000 * MS, 10_000 * MS, 4, 16, true, 0, 10 * 60_000 * MS, 600_000, 30_000);
 
     /** The given settings, with defaults for those that are missing. */
     public static PlacementPolicy of(PlacementSettings settings) {
@@ -52,7 +59,8 @@ public record PlacementPolicy(
                 settings.hasBalance() ? settings.getBalance() : DEFAULT.balance,
                 settings.hasMergeBelowBytes() ? settings.getMergeBelowBytes() : DEFAULT.mergeBelowBytes,
                 settings.hasMergeAfterMs() ? settings.getMergeAfterMs() * MS : DEFAULT.mergeAfterNs,
-                settings.hasRetentionMs() ? settings.getRetentionMs() : DEFAULT.retentionMs);
+                settings.hasRetentionMs() ? settings.getRetentionMs() : DEFAULT.retentionMs,
+                settings.hasLockLeaseMs() ? settings.getLockLeaseMs() : DEFAULT.lockLeaseMs);
     }
 
     /** All settings with their values. */
@@ -67,6 +75,7 @@ public record PlacementPolicy(
                 .setMergeBelowBytes(mergeBelowBytes)
                 .setMergeAfterMs(mergeAfterNs / MS)
                 .setRetentionMs(retentionMs)
+                .setLockLeaseMs(lockLeaseMs)
                 .build();
     }
 
@@ -96,6 +105,10 @@ public record PlacementPolicy(
         if (wanted.hasRetentionMs() && !inRange(wanted.getRetentionMs(), MIN_RETENTION_MS, MAX_RETENTION_MS)) {
             return "retention_ms must be " + MIN_RETENTION_MS + " to " + MAX_RETENTION_MS + ", not "
                     + wanted.getRetentionMs();
+        }
+        if (wanted.hasLockLeaseMs() && !inRange(wanted.getLockLeaseMs(), MIN_LOCK_LEASE_MS, MAX_LOCK_LEASE_MS)) {
+            return "lock_lease_ms must be " + MIN_LOCK_LEASE_MS + " to " + MAX_LOCK_LEASE_MS + ", not "
+                    + wanted.getLockLeaseMs();
         }
         return null;
     }
