@@ -167,6 +167,9 @@ final class SessionLink {
                     ErrorCode.IO_EXCEPTION_1,
                     e);
         } finally {
+            if (closed) {
+                guard.close();
+            }
             lock.unlock();
         }
     }
