@@ -83,7 +83,7 @@ public final class LeaseClock {
         quietNs = settings.promiseNs() + (long) Math.ceil(confirmationNs * (1 + rho) / (1 - rho));
     }
 
-    /** How long a Store may rely on the confirmation of a guard, from its request. See docs/internals/row-locks.md. */
+    /** How long a Store may rely on the confirmation of a guard, from its request. See docs/internals/transactions.md. */
     public long confirmationNs() {
         return confirmationNs;
     }

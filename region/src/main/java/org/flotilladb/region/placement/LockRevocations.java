@@ -13,12 +13,16 @@ import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides at the leader when the row locks of a transaction end without its consent, and confirms to commits that the locks of
- * their guards have not. docs/internals/row-locks.md has the argument. Only the event loop uses it.
+ * their guards have not. docs/internals/transactions.md has the argument. Only the event loop uses it.
  */
 final class LockRevocations {
+    private static final Logger LOG = LoggerFactory.getLogger(LockRevocations.class);
+
     private static final int MAX_CONFIRMED = 100_000;
 
     private final PlacementState state;
@@ -94,6 +98,9 @@ final class LockRevocations {
         if (entry.getRevokeCount() == 0) {
             response.accept(verdict(request));
         } else {
+            LOG.info(
+                    "Revoking the row locks of {} transactions: their process has ended or is silent",
+                    entry.getRevokeCount());
             log.propose(entry.build(), () -> response.accept(verdict(request)), failed);
         }
     }

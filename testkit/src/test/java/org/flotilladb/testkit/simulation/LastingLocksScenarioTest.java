@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The rules of docs/internals/row-locks.md. A scenario returns whether the promise has held. It runs with its rule, and with a
+ * The rules of docs/internals/transactions.md. A scenario returns whether the promise has held. It runs with its rule, and with a
  * seeded bug that switches the rule off.
  */
 class LastingLocksScenarioTest extends ReadScenario {
