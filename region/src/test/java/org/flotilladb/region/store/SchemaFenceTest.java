@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.store.txn.PeerFences;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,19 +98,20 @@ class SchemaFenceTest {
     }
 
     @Test
-    void fenceAboveLimitAppliesToAllKeys() {
+    void manyFencesRejectOnlyTheirOwnPrefixes() {
         try (EmbeddedStore db = EmbeddedStore.open("memory", directory)) {
-            Transaction late = planned(db, "a/", "a/1");
-            for (int i = 0; i < PeerFences.MAX_NAMED; i++) {
+            Transaction other = planned(db, "a/", "a/1");
+            Transaction fenced = planned(db, "t0/", "t0/1");
+            for (int i = 0; i < 1000; i++) {
                 db.client.raiseFence(bytes("t" + i + "/"), 0).join();
             }
-            Transaction soon = planned(db, "a/", "a/2");
-            db.client.raiseFence(bytes("t/"), 0).join();
-            CompletionException failure =
-                    assertThrows(CompletionException.class, () -> late.commit().join());
+            db.client.split(bytes("t5")).join();
+
+            other.commit().join();
+            CompletionException failure = assertThrows(
+                    CompletionException.class, () -> fenced.commit().join());
             assertEquals(
                     ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
-            soon.commit().join();
         }
     }
 

@@ -25,6 +25,7 @@ import org.flotilladb.region.store.txn.CommandExecutor;
 import org.flotilladb.region.store.txn.LockAuthority;
 import org.flotilladb.region.store.txn.LockCopies;
 import org.flotilladb.region.store.txn.LockMemory;
+import org.flotilladb.region.store.txn.PeerFences;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.flotilladb.region.store.txn.RegionLeader;
 import org.flotilladb.region.store.txn.RegionTransactions;
@@ -370,7 +371,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     /** The heartbeat of the Region, which its leader sends. */
     public RegionHeartbeat.Builder heartbeat(long downAfterNs) {
         RegionHeartbeat.Builder report = RegionHeartbeat.newBuilder()
-                .setRegion(region())
+                .setRegion(PeerFences.withoutFences(region()))
                 .setLeaderStoreId(replica.storeId())
                 .setTerm(group().node().term())
                 .addAllPendingPeers(laggingPeers())

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.FailPoints;
@@ -17,8 +19,11 @@ import org.flotilladb.region.runtime.FailPoints;
  * Used by the loop alone.
  */
 public final class PeerFences {
-    /** With more fences, the oldest ones are replaced by their highest timestamp, which then counts for every key. */
-    public static final int MAX_NAMED = 64;
+    /**
+     * The safe point removes fences. This limit keeps the record below 2 MB while a transaction holds the safe point. With more fences,
+     * the oldest ones are replaced by their highest timestamp, which then counts for every key.
+     */
+    static final int MAX_NAMED = 1 << 16;
 
     public static final String REJECTION = "a DDL statement has changed a table that the transaction writes";
 
@@ -35,17 +40,21 @@ public final class PeerFences {
         for (int i = 0; i < plans.size(); i++) {
             Fence plan = plans.get(i);
             if (plan.getTimestamp() < region.getFencedBefore()
-                    || isOlder(plan, region.getFencesList())
-                    || isOlder(plan, proposed)) {
+                    || isOlder(plan, region.getFencesList(), true)
+                    || isOlder(plan, proposed, false)) {
                 return !failPoints.hit("fence-unchecked");
             }
         }
         return false;
     }
 
-    private static boolean isOlder(Fence plan, List<Fence> fences) {
-        for (int i = 0; i < fences.size(); i++) {
+    /** @param ascending whether the fences are sorted. A write then passes only those that were raised after its plan */
+    private static boolean isOlder(Fence plan, List<Fence> fences, boolean ascending) {
+        for (int i = fences.size() - 1; i >= 0; i--) {
             Fence fence = fences.get(i);
+            if (ascending && fence.getTimestamp() <= plan.getTimestamp()) {
+                return false;
+            }
             if (plan.getTimestamp() < fence.getTimestamp() && plan.getPrefix().equals(fence.getPrefix())) {
                 return true;
             }
@@ -82,6 +91,13 @@ public final class PeerFences {
         return region.getFencesCount() == 0 ? region : with(region, List.of(), 0);
     }
 
+    /** The record for the Placement Driver, which checks no writes. The fences may be many. */
+    public static Region withoutFences(Region region) {
+        return region.getFencesCount() == 0
+                ? region
+                : region.toBuilder().clearFences().build();
+    }
+
     /** The Regions after a split, with the fences of the old one. */
     public static List<Region> afterSplit(Region old, List<Region> parts, FailPoints failPoints) {
         return failPoints.hit("fence-lost-by-split")
@@ -99,13 +115,13 @@ public final class PeerFences {
     }
 
     private static Region with(Region region, List<Fence> more, long before) {
-        List<Fence> all = new ArrayList<>(region.getFencesList());
-        for (Fence fence : more) {
-            if (!isCovered(fence, region)) {
-                all.removeIf(each -> each.getPrefix().equals(fence.getPrefix()));
-                all.add(fence);
+        Map<ByteString, Fence> newest = new LinkedHashMap<>();
+        for (List<Fence> fences : List.of(region.getFencesList(), more)) {
+            for (Fence fence : fences) {
+                newest.merge(fence.getPrefix(), fence, (a, b) -> a.getTimestamp() < b.getTimestamp() ? b : a);
             }
         }
+        List<Fence> all = new ArrayList<>(newest.values());
         long fencedBefore = Math.max(region.getFencedBefore(), before);
         // A transaction that was planned before the safe point cannot start to write.
         long needless = Math.max(region.getSafePoint(), fencedBefore);
