@@ -4,6 +4,7 @@ import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,6 +31,7 @@ import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
+import org.h2.api.Trigger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -144,6 +147,102 @@ public class SchemaSafetyTest {
         check(there, "SELECT COUNT(*) FROM U", "3");
         there.commit();
         check(here, "SELECT COUNT(*) FROM U", "3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false", "2, true", "4, false", "4, true", "8, false", "8, true"})
+    void transactionUsesItsTablesAfterManyOthersHaveChanged(int level, boolean isSameProcess) throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession definer = isSameProcess ? fixture.session(process) : here;
+        SqlSession writer = fixture.session(process);
+        run(definer, "CREATE TABLE CHANGED(ID INT)");
+        writer.setTransactionIsolation(level);
+        writer.setAutoCommit(false);
+        run(writer, "INSERT INTO U VALUES (2, 2)");
+
+        run(definer, "CREATE INDEX ON CHANGED(ID)");
+        for (int i = 0; i < 12; i++) {
+            run(
+                    definer,
+                    "CREATE TABLE N(ID INT)",
+                    "CREATE INDEX ON N(ID)",
+                    "ALTER TABLE N RENAME TO M",
+                    "DROP TABLE M");
+        }
+
+        run(writer, "UPDATE T SET V = 7");
+        writer.commit();
+        check(definer, "SELECT SUM(V) FROM T", "14");
+    }
+
+    @Test
+    void writerNoticesChangeOfItsTableBeforeManyOtherChanges() throws SQLException {
+        there.setAutoCommit(false);
+        run(there, "INSERT INTO U VALUES (2, 2)");
+        run(here, "ALTER TABLE T ADD COLUMN W INT");
+        for (int i = 0; i < 40; i++) {
+            run(here, "CREATE TABLE N" + i + "(ID INT)");
+        }
+
+        check(there, "SELECT COUNT(*) FROM U", "2");
+        assertEquals("40001", fails(there, "SELECT COUNT(*) FROM T").getSQLState());
+    }
+
+    @Test
+    void transactionContinuesAfterOneStatementHasDroppedManyTables() throws SQLException {
+        run(here, "CREATE SCHEMA S");
+        for (int i = 0; i < 260; i++) {
+            run(here, "CREATE TABLE S.N" + i + "(ID INT)");
+        }
+        there.setAutoCommit(false);
+        run(there, "INSERT INTO U VALUES (2, 2)");
+        run(here, "DROP SCHEMA S CASCADE");
+
+        check(there, "SELECT COUNT(*) FROM T", "2");
+        assertEquals("40001", fails(there, "SELECT * FROM S.N0").getSQLState());
+    }
+
+    @Test
+    void snapshotCannotReadTableThatTheSameProcessHasCreatedSince() throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession reader = fixture.session(process);
+        reader.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+        reader.setAutoCommit(false);
+        check(reader, "SELECT COUNT(*) FROM T", "2");
+        run(fixture.session(process), "CREATE TABLE N AS SELECT 1 AS ONE");
+
+        assertEquals("40001", fails(reader, "SELECT * FROM N").getSQLState());
+    }
+
+    /** H2 initializes a trigger whenever a mirror loads. */
+    public static final class DuringLoad implements Trigger {
+        @Override
+        public void init(Connection connection, String schema, String name, String table, boolean before, int type) {
+            DURING.get().run();
+        }
+
+        @Override
+        public void fire(Connection connection, Object[] oldRow, Object[] newRow) {}
+    }
+
+    @Test
+    void statementRunsAlthoughTheCatalogChangesDuringEachLoad() throws SQLException {
+        DURING.set(() -> {});
+        run(here, "CREATE TRIGGER LOADED AFTER DELETE ON T CALL '" + DuringLoad.class.getName() + "'");
+        AtomicInteger changes = new AtomicInteger();
+        Thread loader = Thread.currentThread();
+        DURING.set(() -> {
+            if (Thread.currentThread() == loader) {
+                CompletableFuture.runAsync(() -> assertDoesNotThrow(
+                                () -> run(here, "CREATE TABLE N" + changes.incrementAndGet() + "(ID INT)")))
+                        .join();
+            }
+        });
+
+        run(there, "UPDATE U SET V = 5");
+
+        assertTrue(changes.get() > 0);
+        check(here, "SELECT V FROM U", "5");
     }
 
     @Test

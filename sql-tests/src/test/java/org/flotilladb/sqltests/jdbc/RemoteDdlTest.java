@@ -88,6 +88,31 @@ class RemoteDdlTest {
         }
     }
 
+    @Test
+    void resultStaysOpenWhileItsConnectionFollowsManyChanges() throws SQLException {
+        try (Statement outer = connection.createStatement();
+                ResultSet rows = outer.executeQuery("SELECT v FROM t ORDER BY id")) {
+            for (int i = 0; i < 20; i++) {
+                elsewhere.execute("CREATE TABLE n" + i + " (id INT)");
+                assertEquals("0", value(statement, "SELECT COUNT(*) FROM n" + i));
+            }
+            assertTrue(rows.next());
+            assertEquals("one", rows.getString(1));
+        }
+    }
+
+    @Test
+    void lockHolderCommitsAfterManyOtherTablesHaveChanged() throws SQLException {
+        connection.setAutoCommit(false);
+        assertEquals("one", value(statement, "SELECT v FROM t WHERE id = 1 FOR UPDATE"));
+        for (int i = 0; i < 70; i++) {
+            elsewhere.execute("CREATE TABLE n" + i + " (id INT); CREATE INDEX ON n" + i + " (id)");
+        }
+        statement.execute("UPDATE t SET v = 'new'");
+        connection.commit();
+        assertEquals("new", value(elsewhere, "SELECT MAX(v) FROM t"));
+    }
+
     /** Several instances of an application that run Liquibase rely on this error when they create its lock table. */
     @Test
     void concurrentCreateTableReportsExistingTable() throws Exception {

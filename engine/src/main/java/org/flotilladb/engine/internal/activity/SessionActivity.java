@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.activity;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
 import org.flotilladb.engine.SessionControl;
@@ -117,10 +117,10 @@ public final class SessionActivity implements TransactionObserver {
         }
     }
 
-    public void noteResult(Statement h2) throws SQLException {
+    public void noteResult(@Nullable ResultSet produced) {
         if (statement != null
                 && statement.key.kind() == StatementKind.QUERY
-                && h2.getResultSet() instanceof JdbcResultSet result) {
+                && produced instanceof JdbcResultSet result) {
             rows = result.getResult().isLazy() ? 0 : result.getResult().getRowCount();
         }
     }

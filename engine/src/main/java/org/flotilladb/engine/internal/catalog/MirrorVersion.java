@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.catalog;
 
-import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -9,9 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
@@ -20,7 +17,8 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
  * for many threads.
  */
 public final class MirrorVersion {
-    private static final int MAX_FENCED_TABLES = 10_000;
+    /** The tables that have changed after one version, up to another one. */
+    private record ChangedTables(long after, long upTo, Set<Long> tables) {}
 
     private final AutonomousTransactions transactions;
     private final long databaseId;
@@ -35,10 +33,13 @@ public final class MirrorVersion {
 
     private volatile boolean retired;
     private final Set<Long> spoiled = ConcurrentHashMap.newKeySet();
-    /** The version of the last DDL statement on this mirror that has fenced a table. */
-    private final Map<Long, Long> fencedIn = new ConcurrentHashMap<>();
+    /** The version of the last DDL statement on this mirror that has created or fenced a table. */
+    private final Map<Long, Long> changedIn = new ConcurrentHashMap<>();
 
     private volatile long forgottenUpTo;
+
+    /** The last result of {@link #changedTables}, so that each statement reads only the changes that are new. */
+    private volatile ChangedTables known = new ChangedTables(-1, -1, Set.of());
 
     public MirrorVersion(AutonomousTransactions transactions, long databaseId) {
         this.transactions = transactions;
@@ -70,19 +71,20 @@ public final class MirrorVersion {
     }
 
     /** Called after a DDL statement on this mirror has committed the next version. */
-    public void changed(Collection<Long> fencedTables) {
+    public void changed(Collection<Long> fencedTables, Collection<Long> createdTables) {
         long next = number + 1;
-        if (fencedIn.size() > MAX_FENCED_TABLES) {
-            forgottenUpTo = number;
-            fencedIn.clear();
+        if (next % CatalogVersion.HISTORY_CHANGES == 0) {
+            forgottenUpTo = next - CatalogVersion.HISTORY_CHANGES;
+            changedIn.values().removeIf(version -> version <= forgottenUpTo);
         }
-        fencedTables.forEach(table -> fencedIn.put(table, next));
+        fencedTables.forEach(table -> changedIn.put(table, next));
+        createdTables.forEach(table -> changedIn.put(table, next));
         number = next;
     }
 
-    /** Returns whether no DDL statement on this mirror has changed a table that existed at an earlier version. */
+    /** Returns whether no DDL statement on this mirror has created or changed a table after a version. */
     public boolean isUnchangedSince(long table, long version) {
-        return fencedIn.getOrDefault(table, 0L) <= version && forgottenUpTo <= version;
+        return changedIn.getOrDefault(table, 0L) <= version && forgottenUpTo <= version;
     }
 
     public boolean isRetired() {
@@ -112,14 +114,12 @@ public final class MirrorVersion {
         noteUpToDate(found, epochBefore);
     }
 
-    /** Throws if the catalog has changed since {@link #read}. The mirror might have loaded parts of two versions. */
-    public void checkUnchanged() throws SQLException {
-        long now = StoredNumber.of(readStored().get(0));
-        if (now != number) {
-            throw SqlErrorConverter.convert(new KeySpaceException(
-                            KeySpaceException.Kind.STALE_SCHEMA,
-                            "the catalog changed from version " + number + " to " + now + " while it was loaded"))
-                    .getSQLException();
+    /** Takes the version of the rows that the mirror loads. The catalog may have changed since {@link #read}. */
+    public void loads(KeyTransaction readerOfRows) {
+        long loaded = StoredNumber.of(readerOfRows.peekAll(versionKey).get(0));
+        if (loaded != number) {
+            epoch = 0;
+            number = loaded;
         }
     }
 
@@ -202,7 +202,21 @@ public final class MirrorVersion {
             noteUpToDate(found, epochBefore);
             return Set.of();
         }
-        return CatalogVersion.of(found.get(0)).touchedSince(number);
+        CatalogVersion stored = CatalogVersion.of(found.get(0));
+        long own = number;
+        ChangedTables before = known;
+        if (before.after != own || before.upTo > stored.number()) {
+            before = new ChangedTables(own, own, Set.of());
+        }
+        if (before.upTo >= stored.number()) {
+            return before.tables;
+        }
+        Set<Long> tables = stored.touchedSince(before.upTo, reader, databaseId);
+        if (tables != null) {
+            tables.addAll(before.tables);
+            known = new ChangedTables(own, stored.number(), tables);
+        }
+        return tables;
     }
 
     /** Returns the announcement of the DDL statement that runs now, or null. The writer has its timestamp. */

@@ -196,7 +196,7 @@ public final class SchemaChange {
                     "The catalog was changed by another process while this statement changed it: run it again.");
         }
         ending.changesCatalog();
-        ending.put(versionKey, before.next(tables).toBytes());
+        before.writeNext(ending, mirror.databaseId(), tables);
         ending.delete(announcementKey());
     }
 

@@ -168,6 +168,11 @@ public final class CatalogKeys {
         return meta(database, 'b').add('a').toBytes();
     }
 
+    /** A key of the history of the catalog. It is among the leases, because only open transactions need it. */
+    public static byte[] catalogChange(long database, long slot) {
+        return meta(database, 'b').add('v').addNumber(slot).toBytes();
+    }
+
     /** The key of the schedule for backups. */
     public static byte[] backupSchedule(long database) {
         return meta(database, 'e').toBytes();

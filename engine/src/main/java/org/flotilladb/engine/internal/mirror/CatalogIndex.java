@@ -37,7 +37,7 @@ final class CatalogIndex extends Index {
                 MetaRecord row = new MetaRecord(all.get());
                 stored.add(new Definition(row.getId(), row.getObjectType(), row.getSQL()));
             }
-            catalog.load(stored);
+            catalog.load(session, stored);
         } else if (!catalog.isLoading(first.getValue(0).getInt())) {
             return rows.find(session, first, last, reverse);
         }

@@ -40,6 +40,7 @@ public final class CatalogMirror extends MirrorContext {
     private static final AtomicLong NAMES = new AtomicLong();
 
     private final FlotillaDatabase owner;
+    private final long ordinal = NAMES.incrementAndGet();
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
     private final CommandListener commands = new CommandListener(
@@ -49,10 +50,10 @@ public final class CatalogMirror extends MirrorContext {
     private SequenceBlocks sequences;
     private MirrorCatalog catalog;
 
-    private CatalogMirror(FlotillaDatabase owner, String h2Name) {
+    private CatalogMirror(FlotillaDatabase owner) {
         super(new MirrorVersion(owner.transactions(), owner.id()), owner.tableResources(), owner.lobs());
         this.owner = owner;
-        this.h2Name = h2Name;
+        this.h2Name = "flotilla-" + ordinal + "/" + owner.name();
     }
 
     /**
@@ -62,7 +63,7 @@ public final class CatalogMirror extends MirrorContext {
      */
     static CatalogMirror open(FlotillaDatabase owner, SessionUser user, Map<Integer, SequenceBlock> unusedValues)
             throws SQLException {
-        CatalogMirror mirror = new CatalogMirror(owner, "flotilla-" + NAMES.incrementAndGet() + "/" + owner.name());
+        CatalogMirror mirror = new CatalogMirror(owner);
         mirror.catalogVersion().read();
         owner.checkNotReplaced(mirror.catalogVersion().number());
         BY_NAME.put(mirror.h2Name, mirror);
@@ -70,6 +71,7 @@ public final class CatalogMirror extends MirrorContext {
             mirror.keeper = mirror.connect(user, Map.of());
             mirror.keeperSession = (SessionLocal) mirror.keeper.getSession();
             mirror.setDatabase(mirror.keeperSession.getDatabase());
+            owner.checkNotReplaced(mirror.catalogVersion().number());
             InvalidViews.nameColumns(mirror.database());
             // H2 has no setting for the storage.
             H2Fields.LOB_STORAGE.set(
@@ -78,7 +80,7 @@ public final class CatalogMirror extends MirrorContext {
             owner.guard().install(mirror.database());
             EnumKeys.verify(mirror);
             mirror.textIndexes().verify(reader -> TextEntries.fit(mirror.keeperSession, reader));
-            mirror.catalogVersion().checkUnchanged();
+
             SequenceBlocks sequences = new SequenceBlocks(mirror, owner.sequencesOfUserCode(), owner.orderedValues());
             sequences.loadAll(unusedValues);
             mirror.sequences = sequences;
@@ -143,6 +145,16 @@ public final class CatalogMirror extends MirrorContext {
                 .append(key)
                 .append('=')
                 .append(value.replace("\\", "\\\\").replace(";", "\\;"));
+    }
+
+    /** Returns the present moment, for {@link #isOpenedAfter}. */
+    public static long now() {
+        return NAMES.get();
+    }
+
+    /** If true, the mirror shows all DDL statements that were committed at this moment. */
+    public boolean isOpenedAfter(long moment) {
+        return ordinal > moment;
     }
 
     public FlotillaDatabase owner() {

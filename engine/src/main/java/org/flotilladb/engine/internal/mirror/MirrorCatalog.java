@@ -28,6 +28,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.ConnectionInfo;
 import org.h2.engine.Database;
 import org.h2.engine.DbObject;
+import org.h2.engine.SessionLocal;
 import org.h2.engine.Setting;
 
 /**
@@ -112,8 +113,9 @@ public final class MirrorCatalog {
 
     // ---- loading ----------------------------------------------------------------------------------------------------
 
-    /** @param stored in the order of their ids */
-    void load(List<Definition> stored) {
+    /** @param stored what the present statement of the session has read, in the order of the ids */
+    void load(SessionLocal session, List<Definition> stored) {
+        mirror.catalogVersion().loads(mirror.state(session).transaction(session));
         Database database = mirror.database();
         renamed.putAll(DuplicateNames.separate(stored, keys::hasEntries));
         List<Definition> first = new ArrayList<>();

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
@@ -260,7 +261,9 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public void noteResult(Statement h2) throws SQLException {
-        activity.noteResult(h2);
+        ResultSet result = h2.getResultSet();
+        activity.noteResult(result);
+        connection.earlier().note(result);
     }
 
     @Override
@@ -405,7 +408,7 @@ public final class FlotillaSession implements MovableSession {
         checkOpen();
         try {
             if (!h2Session().getAutoCommit()) {
-                connection.statementBegins();
+                connection.statementBegins(CatalogMirror.now());
                 state().transaction(h2Session());
             }
             return name == null ? h2Connection().setSavepoint() : h2Connection().setSavepoint(name);

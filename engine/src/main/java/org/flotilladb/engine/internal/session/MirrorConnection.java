@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
 import java.sql.SQLException;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
@@ -30,9 +29,6 @@ import org.h2.table.Table;
  * #cancel}.
  */
 final class MirrorConnection {
-    /** How many connections to earlier mirrors stay open, because the application may still read results from them. */
-    private static final int MAX_EARLIER = 3;
-
     private final FlotillaDatabase database;
     private final SessionUser user;
     private final Map<String, String> settings;
@@ -51,8 +47,8 @@ final class MirrorConnection {
     private boolean inTransaction;
     /** Whether the current transaction has used a global temporary table. */
     private boolean usesTemporaries;
-    /** Closes the connections to earlier mirrors, the oldest first. */
-    private final ArrayDeque<Runnable> earlier = new ArrayDeque<>();
+
+    private final EarlierConnections earlier = new EarlierConnections();
 
     /** Connects to the shared mirror. */
     MirrorConnection(
@@ -124,6 +120,10 @@ final class MirrorConnection {
         return statements;
     }
 
+    EarlierConnections earlier() {
+        return earlier;
+    }
+
     NamedStatements namedStatements() {
         return namedStatements;
     }
@@ -150,15 +150,20 @@ final class MirrorConnection {
         usesTemporaries = uses;
     }
 
-    /** Takes a timestamp, and moves to the mirror that fits it, unless a transaction is open. */
-    void statementBegins() throws SQLException {
+    /**
+     * Takes a timestamp, and moves to the mirror that fits it, unless a transaction is open. A mirror that was opened during the statement
+     * is new enough. Otherwise the statement would wait as long as another process runs DDL statements.
+     *
+     * @param began {@link CatalogMirror#now} at the start of the statement
+     */
+    void statementBegins(long began) throws SQLException {
         SessionState state = state();
         state.statementBegins();
         if (state.inTransaction()) {
             return;
         }
         state.prepare(session);
-        if (!state.current() && canMove()) {
+        if (!state.current() && !mirror.isOpenedAfter(began) && canMove()) {
             state.dropPrepared();
             moveTo(database.mirror(user, mirror));
             state().statementBegins();
@@ -346,9 +351,7 @@ final class MirrorConnection {
         enter(newest, next);
         copySession(oldSession);
         earlier.add(() -> leave(oldMirror, old, oldSession));
-        if (earlier.size() > MAX_EARLIER) {
-            earlier.remove().run();
-        }
+
         if (!fits) {
             throw new SQLException(
                     "The temporary tables of this session were dropped, because they need an object or a right that no longer"
@@ -385,7 +388,6 @@ final class MirrorConnection {
 
     void close() {
         leave(mirror, h2, session);
-        earlier.forEach(Runnable::run);
-        earlier.clear();
+        earlier.close();
     }
 }

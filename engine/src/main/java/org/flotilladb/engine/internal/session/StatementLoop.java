@@ -284,14 +284,15 @@ final class StatementLoop<T> {
     /** Moves to the newest mirror if no transaction is open. A DDL statement may run there, so the session passes its gate, too. */
     private void enterNewestMirror(Attempt attempt) throws SQLException {
         releaseMirror();
+        long began = CatalogMirror.now();
         CatalogMirror entered = mirror();
-        connection.statementBegins();
+        connection.statementBegins(began);
         while (mirror() != entered) {
             state().dropPrepared();
             attempt.pass.leave();
             attempt.pass = enterGate();
             entered = mirror();
-            connection.statementBegins();
+            connection.statementBegins(began);
         }
     }
 

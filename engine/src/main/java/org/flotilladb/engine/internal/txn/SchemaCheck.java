@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.txn;
 
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -28,9 +27,6 @@ public final class SchemaCheck {
     /** The tables whose fences are checked at the commit. */
     private final Set<StoredTable> written = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** The tables that have been read from the snapshot, and so are older than it. A new table has no fence that would tell. */
-    private final Set<Long> inSnapshot = new HashSet<>();
-
     SchemaCheck(MirrorVersion catalogVersion) {
         this.catalogVersion = catalogVersion;
     }
@@ -42,7 +38,7 @@ public final class SchemaCheck {
             read.clear();
             written.clear();
         }
-        inSnapshot.clear();
+
         changed = Set.of();
     }
 
@@ -75,13 +71,10 @@ public final class SchemaCheck {
                 || catalogVersion.isSpoiled(table.physicalId())) {
             throw stale(table);
         }
-        if (!readsSnapshot) {
-            return;
-        }
         long id = table.physicalId();
-        if (versionAtBegin == catalogVersion.number()) {
-            inSnapshot.add(id);
-        } else if (id == 0 || !inSnapshot.contains(id) || !catalogVersion.isUnchangedSince(id, versionAtBegin)) {
+        if (readsSnapshot
+                && versionAtBegin != catalogVersion.number()
+                && (id == 0 || !catalogVersion.isUnchangedSince(id, versionAtBegin))) {
             // Another session of this process has changed the objects of H2. They may not fit the rows of the snapshot.
             throw stale(table);
         }

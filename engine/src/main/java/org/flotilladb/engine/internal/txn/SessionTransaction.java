@@ -732,7 +732,7 @@ public abstract class SessionTransaction {
         write.change.complete(ending);
         commits++;
         ending.commit();
-        catalogVersion.changed(write.change.fencedTables());
+        catalogVersion.changed(write.change.fencedTables(), tableNumbers.made());
         if (pass.ddl() != null && pass.ddl().endsWithCommit() && write.fit == MirrorFit.FITS) {
             publishMirror();
         }
