@@ -54,6 +54,9 @@ public final class ClusterVersion {
     /** Leases of processes, copies of row locks in the log, and commits that name their guards. */
     public static final int LASTING_LOCKS = 7;
 
+    /** Ranges of a SERIALIZABLE transaction that were read after its start. */
+    public static final int LATER_SNAPSHOTS = 7;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 7;
 
