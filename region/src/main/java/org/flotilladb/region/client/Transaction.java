@@ -43,9 +43,9 @@ public final class Transaction {
 
     private final TransactionClient client;
     private final RegionClient regions;
-    private final boolean readCommitted;
+    private volatile boolean readCommitted;
     /** The read set; null unless the transaction is serializable. */
-    private final ReadSet readSet;
+    private volatile ReadSet readSet;
 
     private final WriteBuffer buffer;
     private final SchemaVersions schemaVersions = new SchemaVersions();
@@ -106,8 +106,22 @@ public final class Transaction {
     }
 
     /** The read set that the commit must validate. A transaction without writes needs no validation. */
-    private List<ReadRange> readsToValidate() {
-        return readSet == null || !buffer.hasWrites() ? List.of() : readSet.list();
+    public synchronized List<ReadRange> readsToValidate() {
+        return readSet == null || !buffer.hasWrites() ? List.of() : readSet.list(readTs > startTs ? readTs : 0);
+    }
+
+    /**
+     * Raises the isolation of a transaction under READ COMMITTED that has only locked keys. Its snapshot is the timestamp of its
+     * statement, which must be known.
+     */
+    public synchronized void keepSnapshot(boolean serializable) {
+        readCommitted = false;
+        readSet = serializable ? new ReadSet() : null;
+    }
+
+    /** Not for READ COMMITTED. */
+    synchronized long snapshotTs() {
+        return Math.max(startTs, readTs);
     }
 
     void addReadKey(byte[] key) {
@@ -599,7 +613,7 @@ public final class Transaction {
         if (late != null) {
             return LateTimestamps.PENDING;
         }
-        return readCommitted && readTs > startTs ? readTs : 0;
+        return readTs > startTs ? readTs : 0;
     }
 
     public void put(byte[] key, byte[] value) {

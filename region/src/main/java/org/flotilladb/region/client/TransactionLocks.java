@@ -515,7 +515,7 @@ final class TransactionLocks {
      * causes no conflict.
      */
     private boolean changesSnapshot(LockKeysResponse response) {
-        long startTs = transaction.startTs();
+        long startTs = transaction.snapshotTs();
         boolean onlyLocked = response.getUnchangedSince() > 0 && response.getUnchangedSince() <= startTs + 1;
         return !transaction.readCommitted() && response.getNewestCommitTs() > startTs && !onlyLocked;
     }

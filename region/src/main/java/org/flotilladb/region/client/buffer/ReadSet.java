@@ -122,6 +122,15 @@ public final class ReadSet {
         return result;
     }
 
+    /** @param readTs when the ranges were read; 0 for the start of the transaction */
+    public List<ReadRange> list(long readTs) {
+        return readTs == 0
+                ? list()
+                : list().stream()
+                        .map(range -> range.toBuilder().setReadTs(readTs).build())
+                        .toList();
+    }
+
     public static ReadRange range(ByteString start, ByteString end) {
         return ReadRange.newBuilder().setStart(start).setEnd(end).build();
     }

@@ -1,7 +1,5 @@
 package org.flotilladb.region.client.commit;
 
-import static org.flotilladb.region.client.buffer.ReadSet.range;
-
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -127,7 +125,8 @@ final class ReadSetValidator {
     private static List<ReadRange> rest(List<ReadRange> ranges, ValidateResponse response) {
         List<ReadRange> rest = new ArrayList<>(ranges.subList(response.getValidated(), ranges.size()));
         if (!rest.isEmpty() && !response.getResumeKey().isEmpty()) {
-            rest.set(0, range(response.getResumeKey(), rest.get(0).getEnd()));
+            rest.set(
+                    0, rest.get(0).toBuilder().setStart(response.getResumeKey()).build());
         }
         return rest;
     }
@@ -168,7 +167,8 @@ final class ReadSetValidator {
                     route.end().length > 0 && (end.length == 0 || Arrays.compareUnsigned(end, route.end()) > 0);
             from = continues ? ProtoBytes.wrap(route.end()) : null;
             ByteString to = continues ? from : ranges.get(at).getEnd();
-            parts.computeIfAbsent(route, r -> new ArrayList<>()).add(range(start, to));
+            parts.computeIfAbsent(route, r -> new ArrayList<>())
+                    .add(ranges.get(at).toBuilder().setStart(start).setEnd(to).build());
             if (!continues) {
                 at++;
             }

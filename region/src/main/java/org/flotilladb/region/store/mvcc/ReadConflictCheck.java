@@ -45,6 +45,11 @@ public final class ReadConflictCheck {
 
     /** Checks {@code [start, end)}. If {@code end} is empty, there is no upper bound. */
     public Finding look(byte[] start, byte[] end) {
+        return look(start, end, 0);
+    }
+
+    /** @param readTs when the range was read, if that was after the start of the transaction */
+    public Finding look(byte[] start, byte[] end, long readTs) {
         byte[] lower = MvccKeys.lowerBound(start);
         byte[] upper = MvccKeys.upperBound(end);
         byte[] locksEnd = null;
@@ -60,7 +65,8 @@ public final class ReadConflictCheck {
                 }
             }
         }
-        Finding versions = versions(lower, locksEnd == null ? upper : MvccKeys.prefix(locksEnd));
+        Finding versions =
+                versions(lower, locksEnd == null ? upper : MvccKeys.prefix(locksEnd), Math.max(startTs, readTs));
         boolean toTheEnd = versions.conflictKey == null && versions.resumeKey == null;
         return toTheEnd && locksEnd != null ? new Finding(null, null, 0, locksEnd) : versions;
     }
@@ -69,7 +75,7 @@ public final class ReadConflictCheck {
         return lock.startTs() != startTs && MvccReader.blocks(lock, commitTs, bypass);
     }
 
-    private Finding versions(byte[] lower, byte[] upper) {
+    private Finding versions(byte[] lower, byte[] upper, long readTs) {
         try (KvCursor writes = reader.cursor(Family.WRITE, lower, upper)) {
             boolean more = writes.seek(lower);
             while (more) {
@@ -78,7 +84,7 @@ public final class ReadConflictCheck {
                     return new Finding(null, null, 0, MvccKeys.userKey(at));
                 }
                 int prefixLength = MvccKeys.prefixLength(at);
-                long conflictTs = MvccKeys.commitTs(at) > startTs ? newerVersion(writes, at, prefixLength) : 0;
+                long conflictTs = MvccKeys.commitTs(at) > readTs ? newerVersion(writes, at, prefixLength, readTs) : 0;
                 if (conflictTs != 0) {
                     return new Finding(null, MvccKeys.userKey(at), conflictTs, null);
                 }
@@ -89,16 +95,16 @@ public final class ReadConflictCheck {
     }
 
     /** The commit timestamp of another transaction's version of the key in {@code (startTs, commitTs]}, or 0. */
-    private long newerVersion(KvCursor writes, byte[] at, int prefixLength) {
+    private long newerVersion(KvCursor writes, byte[] at, int prefixLength, long readTs) {
         for (boolean more = true; more && MvccKeys.sameKey(at, prefixLength, writes.key()); more = writes.next()) {
             long ts = MvccKeys.commitTs(writes.key());
-            if (ts <= startTs) {
+            if (ts <= readTs) {
                 return 0;
             }
             versionsLeft--;
             byte[] record = writes.value();
             if (WriteRecord.isLock(record)) {
-                if (WriteRecord.changedTs(record, ts) <= startTs) {
+                if (WriteRecord.changedTs(record, ts) <= readTs) {
                     return 0;
                 }
             } else if (ts <= commitTs && WriteRecord.startTs(record) != startTs) {

@@ -99,7 +99,7 @@ final class ReadValidation {
     private static void look(ReadConflictCheck check, ValidateRequest request, ValidateResponse.Builder answer) {
         for (ReadRange read : request.getReadsList()) {
             Finding found =
-                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray());
+                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray(), read.getReadTs());
             if (found.locked() != null) {
                 answer.setLocked(found.locked());
             } else if (found.conflictKey() != null) {
@@ -163,7 +163,7 @@ final class ReadValidation {
         ReadConflictCheck check = check(store.data(), request.getStartTs(), commitTs, new long[0]);
         for (ReadRange read : request.getReadsList()) {
             Finding found =
-                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray());
+                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray(), read.getReadTs());
             if (found.locked() != null) {
                 byte[] key = found.locked().getKey().toByteArray();
                 return txn.latches.holds(key)
