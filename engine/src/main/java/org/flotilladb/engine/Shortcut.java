@@ -27,6 +27,8 @@ public enum Shortcut {
     LOCK_WITH_READ,
     /** A statement in autocommit mode locks its row, because an earlier one had a conflict. */
     HOT_ROW,
+    /** A statement in autocommit mode locks the keys of its failed attempts before it reads. */
+    LOCKS_FIRST,
     /** A locking query with a limit gets its rows in the order of its result. */
     LOCK_ORDER,
     /** The items of a batch run as one statement. */

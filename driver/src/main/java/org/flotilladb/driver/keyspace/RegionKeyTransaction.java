@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -16,6 +17,7 @@ import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.LockedRow;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
@@ -449,6 +451,34 @@ final class RegionKeyTransaction implements KeyTransaction {
     @Override
     public List<byte[]> lockedKeys() {
         return transaction.lockedKeys();
+    }
+
+    @Override
+    public Footprint footprint() {
+        if (mode.isolation() == TransactionMode.Isolation.SERIALIZABLE
+                && transaction.client().placement().clusterVersion() < ClusterVersion.LATER_SNAPSHOTS) {
+            return null;
+        }
+        List<byte[]> written = new ArrayList<>();
+        transaction.buffer().mutations(false).forEachRemaining(mutation -> {
+            if (mutation.getKind() != MutationKind.SHARED_LOCK) {
+                written.add(mutation.getKey().toByteArray());
+            }
+        });
+        return new Footprint(
+                written,
+                transaction.readsToValidate().stream()
+                        .map(range -> Map.entry(
+                                range.getStart().toByteArray(), range.getEnd().toByteArray()))
+                        .toList());
+    }
+
+    @Override
+    public void keepSnapshot(TransactionMode.Isolation isolation) {
+        if (isolation != TransactionMode.Isolation.READ_COMMITTED) {
+            start();
+            transaction.keepSnapshot(isolation == TransactionMode.Isolation.SERIALIZABLE);
+        }
     }
 
     @Override

@@ -294,6 +294,27 @@ public interface KeyTransaction {
         return List.of();
     }
 
+    /**
+     * The keys on which a transaction depends.
+     *
+     * @param written those that it has written or locked exclusively
+     * @param read the ranges that its commit validates, each as its start and its end
+     */
+    record Footprint(List<byte[]> written, List<Map.Entry<byte[], byte[]>> read) {}
+
+    /** Also after the end of the transaction. Null if {@link #keepSnapshot} is not possible for its isolation. */
+    default Footprint footprint() {
+        return null;
+    }
+
+    /**
+     * Continues a transaction under READ_COMMITTED that has only locked keys with another isolation. Its snapshot is the timestamp of
+     * this statement, so it is newer than the locks.
+     */
+    default void keepSnapshot(TransactionMode.Isolation isolation) {
+        throw new UnsupportedOperationException("this key space cannot change the isolation of a transaction");
+    }
+
     /** The present length of the undo list. */
     long mark();
 

@@ -243,6 +243,13 @@ public final class CatalogKeys {
         return table(database, table).toBytes();
     }
 
+    /** Returns whether a key of a table is that of a row. */
+    public static boolean isRow(byte[] key) {
+        int table = 2 + key[1];
+        int marker = table + 1 + key[table];
+        return marker < key.length && key[marker] == 'r';
+    }
+
     public static byte[] rows(long database, long table) {
         return table(database, table).add('r').toBytes();
     }

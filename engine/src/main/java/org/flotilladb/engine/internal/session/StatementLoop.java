@@ -18,6 +18,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
@@ -30,6 +31,9 @@ import org.h2.message.DbException;
 final class StatementLoop<T> {
     private static final int MAX_ATTEMPTS = 64;
     private static final int MAX_STALE_ATTEMPTS = 20;
+
+    /** Then the conflicts are on rows that each attempt meets for the first time. */
+    private static final int CONFLICTS_BEFORE_TRANSACTION = 3;
 
     private final FlotillaDatabase database;
     private final MirrorConnection connection;
@@ -48,6 +52,9 @@ final class StatementLoop<T> {
     private boolean keepsMirror;
 
     private int failures;
+
+    /** Null before the first conflict. */
+    private ContendedKeys contended;
 
     /** Whether a shortcut has failed. */
     private boolean isUnconfirmed;
@@ -123,6 +130,9 @@ final class StatementLoop<T> {
 
         private DdlGate.Pass pass;
 
+        /** Null unless the attempt may be repeated with locks. */
+        private KeyTransaction keys;
+
         /** Null if the attempt takes none. */
         private WriteShortcuts shortcuts;
 
@@ -182,7 +192,7 @@ final class StatementLoop<T> {
                 if (early != null) {
                     early.request(mirror().sequences(), runner.batchItems());
                 }
-                if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch()) {
+                if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst()) {
                     attempt.shortcuts = known.shortcuts();
                 }
                 if (attempt.shortcuts != null) {
@@ -228,6 +238,10 @@ final class StatementLoop<T> {
         }
     }
 
+    private boolean locksFirst() {
+        return contended != null && contended.areWorthLocking();
+    }
+
     /** An outdated mirror may have failed to parse a DDL statement. */
     private boolean needsRoute() {
         return route == null && description.ddl() != null && !onlyPrepares;
@@ -245,6 +259,21 @@ final class StatementLoop<T> {
         if (description.has(Trait.EXPLAINS_EXECUTION)) {
             ReadExplanations.begin(refusal);
         }
+        if (locksFirst()) {
+            try {
+                state().prepareWithLocks(h2(), transaction -> contended.lock(transaction, h2()));
+            } catch (KeySpaceException e) {
+                throw SqlErrorConverter.convert(e).getSQLException();
+            }
+        }
+        // A locking query decides itself how long it waits.
+        attempt.keys =
+                attempt.single && route == null && !description.has(Trait.LOCKS_ROWS) ? state().upcoming() : null;
+        boolean locksAsItReads = locksFirst()
+                && contended.conflicts() >= CONFLICTS_BEFORE_TRANSACTION
+                && description.writesOnlyFromItsRows()
+                && TransactionModes.readsCommitted(h2());
+        runner.setTransactional(locksAsItReads);
         T result = runner.run(sql, known, work, attempt.single && failures == 0);
         attempt.state.confirm();
         attempt.state.statementEnds(h2(), true);
@@ -376,6 +405,10 @@ final class StatementLoop<T> {
         connection.activity().runsAgain(SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT);
         if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
             state.locks().contended();
+            noteConflict(attempt.keys == null ? null : attempt.keys.footprint());
+        } else {
+            // An attempt with locks could not wait for the DDL statement.
+            contended = null;
         }
         ConflictBackoff.pause(failures);
     }
@@ -385,6 +418,13 @@ final class StatementLoop<T> {
         return SqlErrorConverter.kind(e) == KeySpaceException.Kind.LOCK_LOST
                 && description.has(Trait.LOCKS_TABLE)
                 && !h2().getAutoCommit();
+    }
+
+    private void noteConflict(KeyTransaction.Footprint failed) {
+        if (failed != null) {
+            contended = contended != null ? contended : new ContendedKeys(database.id());
+            contended.add(failed);
+        }
     }
 
     private boolean canRunAgain(SQLException e, boolean single) {

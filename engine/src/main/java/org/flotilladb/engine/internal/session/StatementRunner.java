@@ -47,6 +47,7 @@ final class StatementRunner {
     private final NewestReadExecutor newest;
     private Batch batch = Batch.NONE;
     private int batchItems = 1;
+    private boolean isTransactional;
     /** What the session had before the last attempt; null unless a second one could notice the difference. */
     private SessionValues valuesBefore;
 
@@ -62,6 +63,11 @@ final class StatementRunner {
     void setBatch(Batch next, int items) {
         batch = next;
         batchItems = items;
+    }
+
+    /** Sets whether the next attempt in autocommit mode runs as a transaction, which locks its rows as it reads them. */
+    void setTransactional(boolean runsAsTransaction) {
+        isTransactional = runsAsTransaction;
     }
 
     boolean runsBatch() {
@@ -220,9 +226,7 @@ final class StatementRunner {
         KeyLocks locks = connection.state().locks();
         locks.waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
         locks.statementBegins(
-                statement.has(Trait.WRITES_BY_KEY),
-                statement.has(Trait.WRITES_PLAINLY) && !statement.runsCode(),
-                statement.kind() == Kind.OTHER);
+                statement.has(Trait.WRITES_BY_KEY), statement.writesOnlyFromItsRows(), statement.kind() == Kind.OTHER);
         boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
         if (!session.getAutoCommit()) {
             T result = writesInQuery ? withSavepoint(work) : work.run(connection.h2());
@@ -234,7 +238,7 @@ final class StatementRunner {
         // Only a transaction locks the rows of a subquery with FOR UPDATE.
         boolean locksInWrite =
                 statement.has(Trait.LOCKS_ROWS) && statement.kind() != Kind.QUERY && statement.kind() != Kind.OTHER;
-        if ((writesInQuery || locksInWrite) && statement.ddl() == null) {
+        if ((writesInQuery || locksInWrite || isTransactional) && statement.ddl() == null) {
             session.setAutoCommit(false);
             return thenCommit(work);
         }

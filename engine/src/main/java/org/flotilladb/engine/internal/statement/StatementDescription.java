@@ -125,6 +125,11 @@ public record StatementDescription(
         return has(Trait.HAS_EFFECTS) || has(Trait.PASSES_CONNECTION) || has(Trait.TABLES_RUN_CODE);
     }
 
+    /** Returns whether each row that the statement writes depends only on the earlier values of this row. */
+    public boolean writesOnlyFromItsRows() {
+        return has(Trait.WRITES_PLAINLY) && !runsCode();
+    }
+
     /** Returns whether the text is one query that runs no other statements and has no effects. */
     public boolean onlyReads() {
         return kind == Kind.QUERY && needsTimestamp() == null && !has(Trait.PASSES_CONNECTION);

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.txn;
 
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -286,8 +287,29 @@ public abstract class SessionTransaction {
         }
     }
 
+    /** Returns the transaction in which the next statement runs, or null if it has none yet. */
+    public @Nullable KeyTransaction upcoming() {
+        return keys;
+    }
+
+    /** Prepares another transaction for a statement in autocommit mode. It takes its timestamp after it has locked keys. */
+    public void prepareWithLocks(SessionLocal session, Consumer<KeyTransaction> locker) {
+        startOver(session);
+        dropPrepared();
+        TransactionMode mode = TransactionModes.of(session, staleness);
+        beginKeys(new TransactionMode(
+                TransactionMode.Isolation.READ_COMMITTED, mode.explicit(), mode.lockTimeoutMs(), mode.staleness()));
+        locker.accept(keys());
+        prepare(session);
+        keys().keepSnapshot(mode.isolation());
+    }
+
     private void beginKeys(SessionLocal session) {
-        KeyTransaction begun = catalogVersion.keySpace().begin(TransactionModes.of(session, staleness));
+        beginKeys(TransactionModes.of(session, staleness));
+    }
+
+    private void beginKeys(TransactionMode mode) {
+        KeyTransaction begun = catalogVersion.keySpace().begin(mode);
         use(begun);
         phase = Phase.PREPARED;
         if (gate != null) {
