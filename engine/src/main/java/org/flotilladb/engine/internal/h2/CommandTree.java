@@ -7,14 +7,17 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.ListIterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.h2.command.Command;
 import org.h2.command.CommandContainer;
 import org.h2.command.Prepared;
@@ -132,6 +135,39 @@ public final class CommandTree {
      */
     public static void visitPlan(Prepared statement, Consumer<Object> visitor) {
         visit(statement, false, visitor);
+    }
+
+    /**
+     * Replaces expressions within the parts that {@link #visitPlan} finds.
+     *
+     * @param owners tells whether the expressions of a part may be replaced
+     */
+    static void replace(Object root, Predicate<Object> owners, UnaryOperator<Expression> replacement) {
+        visit(root, false, part -> {
+            if (!(part instanceof ExpressionColumn) && hasParts(part, false) && owners.test(part)) {
+                for (Field field : PART_FIELDS.get(part.getClass())) {
+                    replaceIn(H2Fields.read(field, part), replacement, next -> H2Fields.write(field, part, next));
+                }
+            }
+        });
+    }
+
+    @SuppressWarnings("unchecked")
+    private static void replaceIn(Object value, UnaryOperator<Expression> replacement, Consumer<Object> setter) {
+        if (value instanceof Expression expression) {
+            Expression next = replacement.apply(expression);
+            if (next != expression) {
+                setter.accept(next);
+            }
+        } else if (value instanceof Object[] array) {
+            replaceIn(Arrays.asList(array), replacement, setter);
+        } else if (value instanceof List<?> list) {
+            for (ListIterator<Object> each = ((List<Object>) list).listIterator(); each.hasNext(); ) {
+                replaceIn(each.next(), replacement, each::set);
+            }
+        } else if (value instanceof Map<?, ?> map) {
+            ((Map<?, Object>) map).entrySet().forEach(each -> replaceIn(each.getValue(), replacement, each::setValue));
+        }
     }
 
     /** Returns whether {@link #visit} would find such a part in a statement or expression. */

@@ -92,6 +92,18 @@ public enum H2Fields {
     LIKE_TYPE("likeType"),
     IGNORES_CASE("ignoreCase"),
     DEFAULT_ESCAPE("defaultEscape"),
+    HAS_CONSTANT_PATTERN("isInit"),
+    HAS_INVALID_PATTERN("invalidPattern"),
+    PATTERN_TEXT("patternString"),
+    PATTERN_TYPES("patternTypes"),
+    PATTERN_REGEXP("patternRegexp"),
+    MATCHES_START("shortcutToStartsWith"),
+    MATCHES_END("shortcutToEndsWith"),
+    MATCHES_PART("shortcutToContains"),
+    COMPARE_MODE("compareMode"),
+    CHECKED_EXPRESSION("expr"),
+    DEFAULT_EXPRESSION("defaultExpression"),
+    ON_UPDATE_EXPRESSION("onUpdateExpression"),
     SUBQUERY("query"),
 
     // Searches and results.
@@ -159,8 +171,12 @@ public enum H2Fields {
     }
 
     public void set(Object owner, Object value) {
+        write(fields.get(owner.getClass()), owner, value);
+    }
+
+    static void write(Field field, Object owner, Object value) {
         try {
-            fields.get(owner.getClass()).set(owner, value);
+            field.set(owner, value);
         } catch (IllegalAccessException e) {
             throw otherVersion(e);
         }
@@ -206,9 +222,9 @@ public enum H2Fields {
         return found;
     }
 
-    static void call(Method method, Object owner, Object... arguments) {
+    static Object call(Method method, Object owner, Object... arguments) {
         try {
-            method.invoke(owner, arguments);
+            return method.invoke(owner, arguments);
         } catch (InvocationTargetException e) {
             throw DbException.convert(e.getCause());
         } catch (IllegalAccessException e) {

@@ -4,6 +4,7 @@ import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.List;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.DefineCommand;
 import org.h2.command.dml.Insert;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
@@ -36,7 +37,9 @@ public final class PlanState {
             return;
         }
         keepNoResult(resultOf(statement));
+        running.plansLate = statement instanceof DefineCommand;
         if (adapt(statement)) {
+            running.plansLate = true;
             running.locksLate = running.locksRows();
             running.alsoOnEnd(() -> adapt(statement));
         }
@@ -45,14 +48,19 @@ public final class PlanState {
     /** Returns whether a part is missing, because H2 plans recursions, FINAL TABLE and SET only when they run. */
     private static boolean adapt(Prepared statement) {
         boolean[] isIncomplete = {false};
+        boolean[] hasMatch = {false};
         CommandTree.visitPlan(statement, part -> {
             if (part instanceof TableFilter filter) {
                 RestartingCursor.install(filter);
             }
             sortLockedRows(part);
+            hasMatch[0] |= CancellableMatch.replaces(part);
             isIncomplete[0] |= (part instanceof RecursiveIndex recursion && recursion.getQuery() == null)
                     || (part instanceof Select select && select.getTopTableFilter() == null);
         });
+        if (hasMatch[0]) {
+            CancellableMatch.install(statement);
+        }
         return isIncomplete[0];
     }
 

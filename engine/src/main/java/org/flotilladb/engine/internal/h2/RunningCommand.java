@@ -19,6 +19,7 @@ import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
+import org.h2.table.TableFilter;
 
 /**
  * A statement that H2 runs now. The statements of triggers, functions and scripts form a stack above the one that has caused them. The
@@ -57,6 +58,9 @@ public final class RunningCommand {
 
     /** Whether it has a locking query, and a part that H2 plans only when it runs. */
     boolean locksLate;
+
+    /** Whether H2 plans queries for it while it runs. */
+    boolean plansLate;
 
     /** Null before the first call of {@link #locksRows}. */
     private Boolean locksRows;
@@ -210,6 +214,14 @@ public final class RunningCommand {
         RunningCommand running = of(session);
         if (running != null && running.locksLate) {
             CommandTree.visitPlan(running.statement, PlanState::sortLockedRows);
+        }
+    }
+
+    /** Called before the first search of a table in a plan. H2 may have made this plan after the start of the statement. */
+    public static void searchBegins(SessionLocal session, TableFilter filter) {
+        RunningCommand running = of(session);
+        if (running != null && running.plansLate && filter.getSelect() != null) {
+            CancellableMatch.install(filter.getSelect());
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RestartingCursor;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.command.query.AllColumnsForPlan;
@@ -48,6 +49,8 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
     /** After how many rows H2 has abandoned the last search that had rows, or 0. */
     private int usedBefore;
 
+    private boolean hasSearched;
+
     PushdownCursor(TableFilter filter, AllColumnsForPlan namedColumns) {
         this.filter = filter;
         this.namedColumns = namedColumns;
@@ -74,6 +77,10 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
 
     @Override
     public void find(SessionLocal session, ArrayList<IndexCondition> conditions) {
+        if (!hasSearched) {
+            hasSearched = true;
+            RunningCommand.searchBegins(session, filter);
+        }
         usedBefore = taken > 0 ? taken : usedBefore;
         taken = 0;
         found = null;

@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
+import org.flotilladb.engine.internal.h2.CancellableMatch;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
@@ -24,6 +25,7 @@ import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.api.ErrorCode;
 import org.h2.api.Trigger;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
@@ -62,6 +64,10 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     private final IndexFactory indexFactory;
     private final TableLocker locker;
     private final TableWriter writer;
+
+    /** The modification number of the catalog at which the stored expressions got their {@link CancellableMatch}. */
+    private volatile long matchesInstalledAt = -1;
+
     private final RowNumbers numbers;
     private final LiveStatistics statistics;
     private final PlannerStatistics plannerStatistics;
@@ -225,6 +231,11 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         try {
             return RunningCommand.seeingAllWrites(session, step);
         } catch (DbException e) {
+            // H2 reports each error within a check as an invalid constraint.
+            if (e.getSQLException().getCause() instanceof DbException cause
+                    && cause.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
+                throw cause;
+            }
             state(session).checks().statementFails(session);
             throw e;
         }
@@ -365,6 +376,11 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             RunningCommand.queryBegins(session);
             super.fire(session, type, beforeAction);
             return;
+        }
+        if (matchesInstalledAt != h2.getModificationMetaId() && physicalId != 0) {
+            long catalogId = h2.getModificationMetaId();
+            CancellableMatch.installIn(this);
+            matchesInstalledAt = catalogId;
         }
         InsertChecks checks = state(session).checks();
         if (type == Trigger.INSERT && !beforeAction) {

@@ -1,0 +1,204 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.h2.constraint.Constraint;
+import org.h2.constraint.ConstraintCheck;
+import org.h2.constraint.ConstraintDomain;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.Expression;
+import org.h2.expression.ExpressionVisitor;
+import org.h2.expression.condition.CompareLike;
+import org.h2.expression.function.RegexpFunction;
+import org.h2.schema.Domain;
+import org.h2.table.Column;
+import org.h2.table.ColumnResolver;
+import org.h2.table.Table;
+import org.h2.table.TableFilter;
+import org.h2.value.TypeInfo;
+
+/**
+ * Takes the place of a LIKE or a regular expression in a plan. H2 checks for a cancellation only between rows, and one match can take
+ * years. The subclasses compute the same value, and check meanwhile. Safe for as many threads as the original.
+ */
+public abstract sealed class CancellableMatch extends Expression permits LikeMatch, RegexpMatch {
+    private static final int CHECK_EVERY_CHARS = 1 << 12;
+
+    final Expression original;
+
+    CancellableMatch(Expression original) {
+        this.original = original;
+    }
+
+    /** Returns whether a part of a plan must be replaced. */
+    static boolean replaces(Object part) {
+        return part instanceof RegexpFunction || (part instanceof CompareLike like && !LikeMatch.isQuickInH2(like));
+    }
+
+    private static Expression of(Expression part) {
+        if (!replaces(part)) {
+            return part;
+        }
+        return part instanceof CompareLike like ? new LikeMatch(like) : new RegexpMatch((RegexpFunction) part);
+    }
+
+    /** Replaces the matches within a planned statement or expression. */
+    public static void install(Object root) {
+        CommandTree.replace(root, owner -> !(owner instanceof CancellableMatch), CancellableMatch::of);
+    }
+
+    /** Replaces the matches in the checks, defaults and generated columns of a table and its domains. */
+    public static void installIn(Table table) {
+        List<Constraint> constraints = new ArrayList<>();
+        table.getConstraints().forEach(constraints::add);
+        for (Column column : table.getColumns()) {
+            installInDefaults(column);
+            for (Domain domain = column.getDomain(); domain != null; domain = domain.getDomain()) {
+                installInDefaults(domain);
+                if (domain.getConstraints() != null) {
+                    constraints.addAll(domain.getConstraints());
+                }
+            }
+        }
+        for (Constraint constraint : constraints) {
+            if (constraint instanceof ConstraintCheck || constraint instanceof ConstraintDomain) {
+                installIn(constraint, H2Fields.CHECKED_EXPRESSION);
+            }
+        }
+    }
+
+    private static void installInDefaults(Object columnOrDomain) {
+        installIn(columnOrDomain, H2Fields.DEFAULT_EXPRESSION);
+        installIn(columnOrDomain, H2Fields.ON_UPDATE_EXPRESSION);
+    }
+
+    private static void installIn(Object owner, H2Fields field) {
+        if (field.get(owner) instanceof Expression stored && !stored.isConstant()) {
+            install(stored);
+            if (replaces(stored)) {
+                field.set(owner, of(stored));
+            }
+        }
+    }
+
+    /** A text that lets the session check for its cancellation while a match reads it. */
+    static final class CheckedText implements CharSequence {
+        private final SessionLocal session;
+        private final String text;
+        private int reads;
+
+        CheckedText(SessionLocal session, String text) {
+            this.session = session;
+            this.text = text;
+        }
+
+        @Override
+        public char charAt(int index) {
+            if (++reads % CHECK_EVERY_CHARS == 0) {
+                session.checkCanceled();
+            }
+            return text.charAt(index);
+        }
+
+        @Override
+        public int length() {
+            return text.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.subSequence(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
+    /** Code that inspects a plan, such as the push-down, gets the original. */
+    @Override
+    public Expression getNonAliasExpression() {
+        return original;
+    }
+
+    @Override
+    public TypeInfo getType() {
+        return original.getType();
+    }
+
+    @Override
+    public void mapColumns(ColumnResolver resolver, int level, int state) {
+        original.mapColumns(resolver, level, state);
+    }
+
+    @Override
+    public Expression optimize(SessionLocal session) {
+        return original.optimize(session);
+    }
+
+    @Override
+    public void setEvaluatable(TableFilter filter, boolean value) {
+        original.setEvaluatable(filter, value);
+    }
+
+    @Override
+    public boolean needParentheses() {
+        return original.needParentheses();
+    }
+
+    @Override
+    public StringBuilder getUnenclosedSQL(StringBuilder builder, int flags) {
+        return original.getUnenclosedSQL(builder, flags);
+    }
+
+    @Override
+    public StringBuilder getWhenSQL(StringBuilder builder, int flags) {
+        return original.getWhenSQL(builder, flags);
+    }
+
+    @Override
+    public boolean isWhenConditionOperand() {
+        return original.isWhenConditionOperand();
+    }
+
+    @Override
+    public void updateAggregate(SessionLocal session, int stage) {
+        original.updateAggregate(session, stage);
+    }
+
+    @Override
+    public boolean isEverything(ExpressionVisitor visitor) {
+        return original.isEverything(visitor);
+    }
+
+    @Override
+    public int getCost() {
+        return original.getCost();
+    }
+
+    @Override
+    public void createIndexConditions(SessionLocal session, TableFilter filter) {
+        original.createIndexConditions(session, filter);
+    }
+
+    @Override
+    public String getAlias(SessionLocal session, int column) {
+        return original.getAlias(session, column);
+    }
+
+    @Override
+    public String getColumnNameForView(SessionLocal session, int column, boolean isCte) {
+        return original.getColumnNameForView(session, column, isCte);
+    }
+
+    @Override
+    public int getSubexpressionCount() {
+        return original.getSubexpressionCount();
+    }
+
+    @Override
+    public Expression getSubexpression(int index) {
+        return original.getSubexpression(index);
+    }
+}

@@ -1,0 +1,126 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.util.regex.Pattern;
+import org.h2.api.ErrorCode;
+import org.h2.engine.SessionLocal;
+import org.h2.expression.condition.CompareLike;
+import org.h2.message.DbException;
+import org.h2.value.CompareMode;
+import org.h2.value.Value;
+import org.h2.value.ValueBoolean;
+import org.h2.value.ValueNull;
+
+/** LIKE, ILIKE, REGEXP and {@code ~}. H2 parses the pattern. Its own LIKE takes exponential time, this one at most text times pattern. */
+final class LikeMatch extends CancellableMatch {
+    /** The types of H2 for the characters of a pattern. */
+    private static final int ONE = 1;
+
+    private static final int ANY = 2;
+
+    /** H2 searches for a part of a text in the time of text times pattern. */
+    private static final int MAX_QUICK_CHARS = 256;
+
+    /** @param regexp null for LIKE */
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Parsed(Pattern regexp, String text, int[] types) {}
+
+    private final boolean isNegated;
+    private final boolean ignoresCase;
+    private final CompareMode mode;
+
+    /** Null if the pattern depends on the row. */
+    private final Parsed constant;
+
+    LikeMatch(CompareLike original) {
+        super(original);
+        this.isNegated = H2Fields.IS_NEGATED.isSet(original);
+        this.ignoresCase = H2Fields.IGNORES_CASE.isSet(original);
+        this.mode = (CompareMode) H2Fields.COMPARE_MODE.get(original);
+        this.constant = H2Fields.HAS_CONSTANT_PATTERN.isSet(original) ? parsed() : null;
+    }
+
+    static boolean isQuickInH2(CompareLike like) {
+        return H2Fields.HAS_CONSTANT_PATTERN.isSet(like)
+                && (H2Fields.MATCHES_START.isSet(like)
+                        || H2Fields.MATCHES_END.isSet(like)
+                        || H2Fields.MATCHES_PART.isSet(like))
+                && ((String) H2Fields.PATTERN_TEXT.get(like)).length() <= MAX_QUICK_CHARS;
+    }
+
+    private Parsed parsed() {
+        return new Parsed(
+                (Pattern) H2Fields.PATTERN_REGEXP.get(original), (String) H2Fields.PATTERN_TEXT.get(original), (int[])
+                        H2Fields.PATTERN_TYPES.get(original));
+    }
+
+    @Override
+    public Value getValue(SessionLocal session) {
+        return match(session, getSubexpression(0).getValue(session));
+    }
+
+    @Override
+    public boolean getWhenValue(SessionLocal session, Value left) {
+        return isWhenConditionOperand() ? match(session, left).isTrue() : super.getWhenValue(session, left);
+    }
+
+    private Value match(SessionLocal session, Value value) {
+        Parsed pattern = value == ValueNull.INSTANCE ? null : constant != null ? constant : parse(session);
+        if (pattern == null) {
+            return ValueNull.INSTANCE;
+        }
+        CheckedText text = new CheckedText(session, value.getString());
+        return ValueBoolean.get(isNegated
+                != (pattern.regexp != null ? pattern.regexp.matcher(text).find() : isLike(text, pattern)));
+    }
+
+    /** Returns null if the result is unknown. */
+    private Parsed parse(SessionLocal session) {
+        String pattern = getSubexpression(1).getValue(session).getString();
+        if (pattern == null) {
+            return null;
+        }
+        boolean hasEscape = getSubexpressionCount() > 2;
+        String escape = hasEscape
+                ? getSubexpression(2).getValue(session).getString()
+                : (String) H2Fields.DEFAULT_ESCAPE.get(original);
+        if (hasEscape && escape == null) {
+            return null;
+        }
+        if (hasEscape && escape.length() > 1) {
+            throw DbException.get(ErrorCode.LIKE_ESCAPE_ERROR_1, escape);
+        }
+        ((CompareLike) original).initPattern(pattern, escape == null || escape.isEmpty() ? null : escape.charAt(0));
+        return H2Fields.HAS_INVALID_PATTERN.isSet(original) ? null : parsed();
+    }
+
+    private boolean isLike(CheckedText text, Parsed pattern) {
+        int length = pattern.text.length();
+        int symbol = 0;
+        // After a mismatch, the last % takes one more character.
+        int afterAny = -1;
+        int resumeAt = 0;
+        for (int at = 0; at < text.length(); ) {
+            char c = text.charAt(at);
+            if (symbol < length && pattern.types[symbol] == ANY) {
+                afterAny = ++symbol;
+                resumeAt = at;
+                if (symbol == length) {
+                    return true;
+                }
+            } else if (symbol < length
+                    && (pattern.types[symbol] == ONE
+                            || pattern.text.charAt(symbol) == c
+                            || mode.equalsChars(pattern.text, symbol, text.toString(), at, ignoresCase))) {
+                symbol++;
+                at++;
+            } else if (afterAny < 0) {
+                return false;
+            } else {
+                symbol = afterAny;
+                at = ++resumeAt;
+            }
+        }
+        // H2 has joined adjacent % into one.
+        return symbol == length || (symbol == length - 1 && pattern.types[symbol] == ANY);
+    }
+}
