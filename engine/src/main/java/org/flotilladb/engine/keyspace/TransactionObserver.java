@@ -8,6 +8,9 @@ public interface TransactionObserver {
 
     void wroteRows(long count);
 
+    /** Called when all processes can see that a DDL statement of the session has dropped a user. */
+    void droppedUser(String name);
+
     /** Called after the commit or rollback. */
     void ended(KeyTransaction transaction);
 }

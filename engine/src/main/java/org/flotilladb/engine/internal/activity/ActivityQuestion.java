@@ -24,6 +24,18 @@ public record ActivityQuestion(Topic topic, String user, boolean seesAll, long s
         TERMINATE
     }
 
+    /** No session has this id, so an instance of an earlier release ends none. */
+    private static final long DROPPED_USER = Long.MIN_VALUE;
+
+    /** Ends the sessions of a user that have a transaction. The others find the drop with their next statement. */
+    static ActivityQuestion afterDropOf(String user) {
+        return new ActivityQuestion(Topic.TERMINATE, user, false, DROPPED_USER);
+    }
+
+    boolean followsDrop() {
+        return topic == Topic.TERMINATE && subject == DROPPED_USER;
+    }
+
     public boolean shows(String owner) {
         return seesAll || owner.equals(user);
     }

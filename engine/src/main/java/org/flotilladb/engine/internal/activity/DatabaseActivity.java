@@ -89,6 +89,16 @@ public final class DatabaseActivity implements AutoCloseable {
                 .map(InstanceReport::of);
     }
 
+    /** Ends the transactions of a dropped user in all instances, except that of the session which has dropped it. */
+    void userDropped(String user, SessionActivity by) {
+        ActivityQuestion question = ActivityQuestion.afterDropOf(user);
+        sessions.values().stream()
+                .filter(session -> session != by && question.shows(session.user) && session.isSubjectOf(question))
+                .forEach(session -> session.obey(question));
+        // The DDL statement delays its process meanwhile. An instance that answers too late still obeys.
+        channel.ask(CatalogKeys.metadata(databaseId), instance, question.toBytes(), OWNER_TIMEOUT_MS);
+    }
+
     public List<InstanceChannel.LockWaiter> lockWaits() {
         return channel.lockWaits(CatalogKeys.all(databaseId), TIMEOUT_MS);
     }
@@ -137,7 +147,7 @@ public final class DatabaseActivity implements AutoCloseable {
                     case OWNER -> ownerHere(question.subject()).stream().toList();
                     case CANCEL, TERMINATE ->
                         shown.stream()
-                                .filter(session -> session.sessionId() == question.subject() && session.obey(question))
+                                .filter(session -> session.isSubjectOf(question) && session.obey(question))
                                 .map(SessionActivity::identity)
                                 .toList();
                 },

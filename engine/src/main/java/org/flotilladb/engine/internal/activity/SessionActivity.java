@@ -11,6 +11,7 @@ import org.flotilladb.engine.SqlCounters.SqlEvent;
 import org.flotilladb.engine.SqlCounters.StatementKind;
 import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.RemoteReadReason;
 import org.flotilladb.engine.keyspace.StatementWaits;
@@ -42,6 +43,7 @@ public final class SessionActivity implements TransactionObserver {
     private volatile @Nullable SessionControl control;
 
     private volatile SessionLine identity;
+    private volatile boolean isAbandoned;
     private @Nullable StatementUsage statement;
     private boolean isRunning;
     private long beganNs;
@@ -214,6 +216,9 @@ public final class SessionActivity implements TransactionObserver {
 
     @Override
     public void begins(KeyTransaction begun) {
+        if (isAbandoned) {
+            throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "The statement was cancelled.");
+        }
         transaction = begun;
         begun.measureWith(waits);
     }
@@ -233,11 +238,25 @@ public final class SessionActivity implements TransactionObserver {
         transaction = null;
     }
 
+    @Override
+    public void droppedUser(String name) {
+        database.userDropped(name, this);
+    }
+
     public void close() {
         database.closed(this);
     }
 
     // ---- any thread -------------------------------------------------------------------------------------------------
+
+    /** The session keeps the ended transaction, so that its statement cannot commit the rest of its writes. */
+    public void abandon() {
+        isAbandoned = true;
+        KeyTransaction open = transaction;
+        if (open != null) {
+            open.rollback();
+        }
+    }
 
     SessionLine identity() {
         return identity;
@@ -269,11 +288,17 @@ public final class SessionActivity implements TransactionObserver {
         return Math.max(0, (System.nanoTime() - atNs) / 1_000_000);
     }
 
+    boolean isSubjectOf(ActivityQuestion command) {
+        return command.followsDrop() ? inTransaction || isRunning : command.subject() == id;
+    }
+
     /** Returns false if that is impossible for this session. */
     boolean obey(ActivityQuestion command) {
         SessionControl owner = control;
         if (command.topic() == ActivityQuestion.Topic.CANCEL) {
             (owner == null ? cancel : owner.cancel()).run();
+        } else if (owner != null && command.followsDrop()) {
+            owner.terminate().accept("The user " + user + " was dropped");
         } else if (owner != null) {
             owner.terminate()
                     .accept("FLOTILLA_TERMINATE has ended the session " + id

@@ -25,6 +25,9 @@ public final class SessionFunctions {
     private static boolean command(Connection connection, Topic topic, long sessionId) throws SQLException {
         SessionLocal session =
                 (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        if (sessionId <= 0) {
+            return false;
+        }
         List<InstanceReport> reports =
                 ActivityRows.activity(session).ask(ActivityRows.question(session, topic, sessionId));
         if (reports.stream().anyMatch(report -> !report.sessions().isEmpty())) {

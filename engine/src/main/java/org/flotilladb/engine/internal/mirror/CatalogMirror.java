@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.mirror;
 
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
@@ -170,11 +171,12 @@ public final class CatalogMirror extends MirrorContext {
     }
 
     @Override
-    public void catalogCommits(KeyTransaction transaction) {
+    public List<String> catalogCommits(KeyTransaction transaction) {
         boolean isVerified = false;
         try {
-            catalog.commits(transaction);
+            List<String> droppedUsers = catalog.commits(transaction);
             isVerified = true;
+            return droppedUsers;
         } finally {
             if (!isVerified) {
                 transaction.rollback();

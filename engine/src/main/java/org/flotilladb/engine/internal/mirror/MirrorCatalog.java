@@ -180,8 +180,10 @@ public final class MirrorCatalog {
         }
     }
 
-    /** Called before the commit of a transaction that has changed the catalog. Throws if the result would not load. */
-    void commits(KeyTransaction transaction) {
+    /** Called before the commit of a transaction that has changed the catalog. Throws if the result would not load.
+     * Returns the names of the users that it drops or renames. */
+    List<String> commits(KeyTransaction transaction) {
+        List<String> droppedUsers = new ArrayList<>();
         boolean wasEmpty = isEmpty();
         int unloadedBefore = unloaded.size();
         CatalogChange change = new CatalogChange(definitions, unloaded.values());
@@ -196,12 +198,12 @@ public final class MirrorCatalog {
                     && (next == null || !next.sql().equals(standIn.definition().sql()))) {
                 unloaded.remove(id);
             }
-            countDroppedUser(transaction, definitions.get(id), next);
+            countDroppedUser(transaction, definitions.get(id), next, droppedUsers);
             change.set(id, next);
         }
         touchedIds.clear();
         if (!mirror.complete()) {
-            return;
+            return droppedUsers;
         }
         // New ids could give the names to the other objects, so the first change stores them.
         List<Definition> rewritten = new ArrayList<>(renamed.values());
@@ -221,15 +223,17 @@ public final class MirrorCatalog {
         if (hasOrphans || !rewritten.isEmpty() || unloaded.size() != unloadedBefore || change.concernsUnloaded()) {
             mirror.retire();
         }
+        return droppedUsers;
     }
 
-    private void countDroppedUser(KeyTransaction transaction, Definition before, Definition next) {
+    private void countDroppedUser(KeyTransaction transaction, Definition before, Definition next, List<String> names) {
         if (before != null
                 && before.type() == DbObject.USER
                 && (next == null || !before.name().equals(next.name()))) {
             byte[] key =
                     CatalogKeys.userDrops(mirror.databaseId(), before.name().name());
             transaction.put(key, StoredNumber.toBytes(StoredNumber.of(transaction.get(key)) + 1));
+            names.add(before.name().name());
         }
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import java.util.List;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -122,8 +123,8 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
-    protected void catalogCommits(KeyTransaction transaction) {
-        mirror.catalogCommits(transaction);
+    protected List<String> catalogCommits(KeyTransaction transaction) {
+        return mirror.catalogCommits(transaction);
     }
 
     @Override

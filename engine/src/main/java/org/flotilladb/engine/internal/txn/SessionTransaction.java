@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.txn;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.flotilladb.engine.Shortcut;
@@ -147,8 +148,9 @@ public abstract class SessionTransaction {
     /** Called after a commit or rollback. */
     protected abstract void ended(SessionLocal session);
 
-    /** Called before the commit of a change of the catalog. Rolls the transaction back and throws if the new catalog would not load. */
-    protected abstract void catalogCommits(KeyTransaction transaction);
+    /** Called before the commit of a change of the catalog. Rolls the transaction back and throws if the new catalog would not load.
+     * Returns the names of the users that it drops. */
+    protected abstract List<String> catalogCommits(KeyTransaction transaction);
 
     /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
     protected abstract void publishMirror();
@@ -750,7 +752,7 @@ public abstract class SessionTransaction {
     }
 
     private void commitCatalog(KeyTransaction ending, CatalogWrite write) {
-        catalogCommits(ending);
+        List<String> droppedUsers = catalogCommits(ending);
         write.change.complete(ending);
         commits++;
         ending.commit();
@@ -759,6 +761,9 @@ public abstract class SessionTransaction {
             publishMirror();
         }
         write.change.raiseEpoch();
+        if (observer != null) {
+            droppedUsers.forEach(observer::droppedUser);
+        }
     }
 
     /** Rolls back the transaction without H2, for example because the mirror is closed. Can be called by any thread. */
