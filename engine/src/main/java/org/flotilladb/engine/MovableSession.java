@@ -30,6 +30,12 @@ public interface MovableSession extends SqlSession {
     /** The argument for {@link SqlDatabase#resume}. A client must not be able to forge it, because it names the user. */
     byte[] login();
 
+    /**
+     * Rolls back the transaction under a statement that does not end, and lets the session begin no other. A commit that has begun
+     * continues. Any thread.
+     */
+    void abandon();
+
     /** Lets the running statement pause for this time after each 50 ms of work; 0 ends that. Any thread. */
     void throttle(int pauseMs);
 }

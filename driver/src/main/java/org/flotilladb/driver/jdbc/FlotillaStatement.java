@@ -34,6 +34,11 @@ class FlotillaStatement implements Statement {
     /** Null unless this is a prepared statement or call. */
     private String preparedSql;
 
+    /** The last text of {@link #mayHaveConstantMatch}, and its result. */
+    private String examinedSql;
+
+    private boolean hasConstantMatch;
+
     private int queryTimeoutSeconds;
     private long maxRows;
     private int fetchSize;
@@ -124,6 +129,16 @@ class FlotillaStatement implements Statement {
     final PreparedStatement planned(Statement h2) throws SQLException {
         connection.session().refreshPlan(h2);
         return (PreparedStatement) h2;
+    }
+
+    /** Compares by identity: a prepared statement passes the same object each time. */
+    @SuppressWarnings({"StringEquality", "ReferenceEquality"})
+    final boolean mayHaveConstantMatch(String sql) {
+        if (sql != examinedSql) {
+            hasConstantMatch = ConstantMatches.mayBeIn(sql);
+            examinedSql = sql;
+        }
+        return hasConstantMatch;
     }
 
     /** Runs a text that was already checked. */

@@ -33,6 +33,11 @@ public final class CancellableWait {
         CURRENT.set(this);
     }
 
+    /** Lets another thread continue the statement, without clearing its cancellation. */
+    public void join() {
+        CURRENT.set(this);
+    }
+
     /** Called when the statement has ended. */
     public void leave() {
         CURRENT.set(null);

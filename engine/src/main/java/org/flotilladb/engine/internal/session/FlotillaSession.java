@@ -337,6 +337,11 @@ public final class FlotillaSession implements MovableSession {
     }
 
     @Override
+    public void abandon() {
+        activity.abandon();
+    }
+
+    @Override
     public void throttle(int pauseMs) {
         h2Session().setThrottle(pauseMs);
     }

@@ -49,6 +49,9 @@ final class ServedSession {
         private volatile @Nullable SQLException abort;
 
         private volatile boolean waitsForClient;
+        private volatile boolean isCancelledByClient;
+        private volatile boolean isCancelledByOther;
+        private volatile boolean isAbandoned;
 
         Operation(long number) {
             this.number = number;
@@ -56,6 +59,14 @@ final class ServedSession {
 
         boolean isAborted() {
             return abort != null;
+        }
+
+        boolean mustEnd() {
+            return abort != null || isCancelledByOther;
+        }
+
+        boolean isAbandoned() {
+            return isAbandoned;
         }
 
         boolean waitsForClient() {
@@ -277,6 +288,7 @@ final class ServedSession {
     void cancel(long number) {
         Operation operation = running;
         if (operation != null && operation.number == number) {
+            operation.isCancelledByClient = true;
             abort(operation, HostedSession.cancellation());
         }
     }
@@ -299,6 +311,49 @@ final class ServedSession {
 
     private synchronized @Nullable String whyEnded() {
         return whyEnded;
+    }
+
+    /** Called when another session cancels the statement. */
+    void noteCancellation() {
+        Operation operation = running;
+        if (operation != null) {
+            operation.isCancelledByOther = true;
+        }
+    }
+
+    /**
+     * Ends the session without the thread of its operation, which H2 cannot interrupt. The client finds out the outcome as after a failure
+     * of this node.
+     */
+    void abandon(Operation operation) {
+        Responder to;
+        String why;
+        Runnable action;
+        synchronized (this) {
+            if (running != operation || operation.isAbandoned) {
+                return;
+            }
+            operation.isAbandoned = true;
+            // A client that keeps its connection would repeat a transaction, or a statement that it has not cancelled
+            // itself.
+            isTerminated |= whyEnded == null && (isHeld || !operation.isCancelledByClient);
+            end("The statement was cancelled and could not be interrupted, so its session has ended");
+            hold(false);
+            why = String.valueOf(whyEnded);
+            to = responder;
+            responder = null;
+            action = afterClose;
+            afterClose = () -> {};
+        }
+        LOG.warn("A cancelled statement still computes, and keeps its thread: {}", why);
+        SessionOperations known = operations;
+        if (known != null) {
+            owner.execute(known::abandon);
+        }
+        if (to != null) {
+            respond(to, SessionResponse.newBuilder().setInterrupted(why).setIsTerminated(isTerminated));
+        }
+        action.run();
     }
 
     void throttle(int pauseMs) {

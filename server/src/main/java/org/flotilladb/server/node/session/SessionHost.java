@@ -40,6 +40,10 @@ public final class SessionHost implements AutoCloseable {
     /** Only the pages that a deep statement touches take memory. */
     private static final long STACK_BYTES = 4 << 20;
 
+    /** With so many threads of abandoned statements, the node opens no sessions. */
+    private static final int MAX_ABANDONED =
+            Math.max(16, 2 * Runtime.getRuntime().availableProcessors());
+
     private final SessionLimits limits;
     private final String address;
     private final Supplier<List<String>> nodes;
@@ -54,6 +58,7 @@ public final class SessionHost implements AutoCloseable {
 
     private final Thread timer = daemon(this::keepLimits, "flotilla-session-limits");
     private final LongAdder requests = new LongAdder();
+    private volatile long abandoned;
     private volatile boolean isLeaving;
     private volatile boolean closed;
 
@@ -130,6 +135,11 @@ public final class SessionHost implements AutoCloseable {
         private void open(SessionRequest request, Responder responder) {
             if (!serves() || !isOpen) {
                 gone(responder, isLeaving ? leaving() : "the node at " + address + " runs no sessions");
+            } else if (abandoned >= MAX_ABANDONED) {
+                gone(
+                        responder,
+                        "the node at " + address + " still computes " + abandoned
+                                + " cancelled statements, and needs a restart");
             } else if (sessions.size() >= limits.maxSessions() && !dropIdlest()) {
                 ServedSession.respond(
                         responder, SessionResponse.newBuilder().setFailure(SqlFailures.encode(tooMany())));
@@ -160,7 +170,7 @@ public final class SessionHost implements AutoCloseable {
                 SessionOperations operations =
                         new SessionOperations(databases.admit(request.getOpen(), rights), session::ask);
                 session.use(operations);
-                operations.supervise(request.getOpen().getClient(), session::terminate);
+                operations.supervise(request.getOpen().getClient(), session::noteCancellation, session::terminate);
                 return operations.open(request.getOpen(), nodes.get());
             }
 
@@ -241,6 +251,7 @@ public final class SessionHost implements AutoCloseable {
             try {
                 watch = watch != null ? watch : new StatementWatch(limits);
                 boolean lacksHeap = watch.check(sessions);
+                abandoned = watch.abandonedCount();
                 for (ServedSession session : sessions) {
                     session.endIfTransactionIdles(
                             TimeUnit.MILLISECONDS.toNanos(limits.idleTransactionMs()), idleTransaction);

@@ -84,10 +84,13 @@ final class SessionOperations implements MarkerGate.Announcements {
         session.useGate(gate);
     }
 
-    void supervise(String clientProcess, Consumer<String> terminate) {
+    void supervise(String clientProcess, Runnable cancelled, Consumer<String> terminate) {
         session.supervise(new SessionControl(
                 clientProcess.substring(0, Math.min(clientProcess.length(), MAX_NAME_CHARS)),
-                statements::cancel,
+                () -> {
+                    cancelled.run();
+                    statements.cancel();
+                },
                 terminate));
     }
 
@@ -352,6 +355,11 @@ final class SessionOperations implements MarkerGate.Announcements {
     /** Any thread. */
     void cancel() {
         statements.cancel();
+    }
+
+    /** Any thread. */
+    void abandon() {
+        session.abandon();
     }
 
     /** Any thread. */

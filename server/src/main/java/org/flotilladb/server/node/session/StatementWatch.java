@@ -37,6 +37,9 @@ final class StatementWatch {
     /** A statement that has allocated less is not the cause of a full heap. */
     private static final long LARGE_BYTES = SessionLimits.HEAP_BYTES / 16;
 
+    /** A statement that computes for so long after its cancellation is taken for one that H2 cannot interrupt. */
+    private static final long MAX_CANCELLED_CPU_NS = 1_000_000_000L;
+
     /** A statement since it was first seen. */
     private static final class Watched {
         final ServedSession session;
@@ -45,6 +48,7 @@ final class StatementWatch {
         final long allocatedBeforeBytes;
         long allocatedBytes;
         long cpuNs;
+        long cpuBeforeCancellationNs;
         long computedAtNs = Long.MIN_VALUE;
 
         Watched(ServedSession session, Operation operation, long allocatedBeforeBytes, long cpuNs) {
@@ -52,6 +56,7 @@ final class StatementWatch {
             this.operation = operation;
             this.allocatedBeforeBytes = allocatedBeforeBytes;
             this.cpuNs = cpuNs;
+            this.cpuBeforeCancellationNs = cpuNs;
         }
     }
 
@@ -109,6 +114,11 @@ final class StatementWatch {
         return true;
     }
 
+    /** The abandoned operations that the last check has found. */
+    long abandonedCount() {
+        return watched.keySet().stream().filter(Operation::isAbandoned).count();
+    }
+
     private void observe(Collection<ServedSession> sessions) {
         Map<Operation, Watched> running = new HashMap<>();
         for (ServedSession session : sessions) {
@@ -125,6 +135,11 @@ final class StatementWatch {
             if (cpuNs - each.cpuNs > SLICE_MS * 100_000L) {
                 each.cpuNs = cpuNs;
                 each.computedAtNs = System.nanoTime();
+            }
+            if (!operation.mustEnd()) {
+                each.cpuBeforeCancellationNs = cpuNs;
+            } else if (cpuNs - each.cpuBeforeCancellationNs > MAX_CANCELLED_CPU_NS) {
+                session.abandon(operation);
             }
             running.put(operation, each);
         }

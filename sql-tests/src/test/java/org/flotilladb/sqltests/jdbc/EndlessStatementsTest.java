@@ -1,0 +1,157 @@
+package org.flotilladb.sqltests.jdbc;
+
+import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Statements that would compute for years obey their timeout and FLOTILLA_TERMINATE. */
+@InBothPlaces
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class EndlessStatementsTest {
+    private static final String ENDLESS = "'^(.*a){20}$'";
+    private static final String TERMINATE =
+            "SELECT FLOTILLA_TERMINATE(SESSION_ID) FROM FLOTILLA.SESSIONS WHERE NOT IS_CURRENT";
+
+    private static volatile boolean spins;
+    private static volatile CountDownLatch spinning;
+
+    private final SqlPlace place;
+    private Connection db;
+    private Connection admin;
+
+    EndlessStatementsTest(SqlPlace place) {
+        this.place = place;
+    }
+
+    @BeforeEach
+    void open() throws SQLException {
+        String url = place.url("endless");
+        db = DriverManager.getConnection(url);
+        admin = DriverManager.getConnection(url + ";LOCK_TIMEOUT=30000");
+        rows(db, "CREATE TABLE notes (id INT PRIMARY KEY, body VARCHAR) AS SELECT 1, REPEAT('a', 60) || '!'");
+        spins = true;
+        spinning = new CountDownLatch(1);
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        spins = false;
+        ShortcutProbe.uninstall();
+        db.close();
+        admin.close();
+    }
+
+    /** Stands for work that H2 cannot interrupt. */
+    public static final class Work {
+        public static String spin() {
+            spinning.countDown();
+            while (spins) {
+                Thread.onSpinWait();
+            }
+            return "a";
+        }
+    }
+
+    /** Returns a statement that ends with the test. A node runs no Java functions. */
+    private String uninterruptible() throws SQLException {
+        if (place == SqlPlace.CLIENT) {
+            rows(db, "CREATE ALIAS SPIN DETERMINISTIC FOR '" + Work.class.getName() + ".spin'");
+            return "SELECT SPIN() LIKE '%a'";
+        }
+        new ShortcutProbe() {
+            @Override
+            protected Restart readsRow(String user) {
+                if (spinning.getCount() > 0) {
+                    Work.spin();
+                }
+                return Restart.NONE;
+            }
+        }.install();
+        return "SELECT body FROM notes";
+    }
+
+    @Test
+    void regularExpressionsObeyTheTimeout() throws SQLException {
+        rows(db, "CREATE VIEW odd AS SELECT id FROM notes WHERE body REGEXP " + ENDLESS);
+        rows(db, "CREATE DOMAIN word AS VARCHAR CHECK VALUE ~ " + ENDLESS + "; CREATE TABLE words (w word)");
+        rows(db, "CREATE TABLE checked (body VARCHAR CHECK REGEXP_LIKE(body, " + ENDLESS + "))");
+        rows(db, "CREATE TABLE computed (body VARCHAR, part VARCHAR AS REGEXP_SUBSTR(body, " + ENDLESS + "))");
+        rows(db, "SET QUERY_TIMEOUT 50");
+        for (String sql : List.of(
+                "SELECT id FROM notes WHERE REGEXP_LIKE(body, #)",
+                "SELECT MAX(REGEXP_SUBSTR(body, #)) FROM notes",
+                "SELECT CASE body WHEN REGEXP # THEN 1 END FROM notes",
+                "SELECT COUNT(*) FROM notes a JOIN notes b ON a.id = b.id AND b.body !~* #",
+                "SELECT id FROM notes WHERE REPEAT(body, 9000) LIKE '%' || REPEAT(body, 4000) || 'b' OR body ~ #",
+                "SELECT * FROM odd",
+                "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r, notes WHERE body ~ #) SELECT * FROM r",
+                "UPDATE notes SET body = REGEXP_REPLACE(body, #, '')",
+                "INSERT INTO words SELECT body FROM notes",
+                "INSERT INTO checked SELECT body FROM notes",
+                "INSERT INTO computed (body) SELECT body FROM notes",
+                "ALTER TABLE notes ADD CHECK body ~ #")) {
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, () -> rows(db, sql.replace("#", ENDLESS)), sql)
+                            .getSQLState(),
+                    sql);
+        }
+    }
+
+    @Test
+    void likeWithManyWildcardsEnds() throws SQLException {
+        for (String operator : List.of("LIKE", "ILIKE")) {
+            assertEquals(
+                    List.of("0"),
+                    rows(
+                            db,
+                            "SELECT COUNT(*) FROM notes WHERE REPEAT(body, 9) " + operator
+                                    + " REPEAT('%a', 30) || '%b'"));
+        }
+    }
+
+    @Test
+    void callerReturnsFromStatementThatCannotBeInterrupted() throws SQLException {
+        String sql = uninterruptible();
+        try (Statement statement = db.createStatement()) {
+            statement.setQueryTimeout(1);
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, () -> statement.execute(sql))
+                            .getSQLState());
+        }
+        assertEquals(place == SqlPlace.CLIENT, db.isClosed());
+    }
+
+    @Test
+    void terminateFreesTheLocksOfStatementThatCannotBeInterrupted() throws Exception {
+        db.setAutoCommit(false);
+        String sql = place == SqlPlace.CLIENT ? uninterruptible() : null;
+        rows(db, "UPDATE notes SET body = 'lost'");
+        String stuck = sql != null ? sql : uninterruptible();
+        CompletableFuture<SQLException> failure =
+                CompletableFuture.supplyAsync(() -> assertThrows(SQLException.class, () -> rows(db, stuck)));
+        spinning.await();
+
+        rows(admin, TERMINATE);
+
+        assertEquals("08006", failure.get().getSQLState());
+        rows(admin, "UPDATE notes SET body = RIGHT(body, 1)");
+        assertEquals(List.of("!"), rows(admin, "SELECT body FROM notes"));
+    }
+}
