@@ -102,6 +102,7 @@ class ContendedStatementsTest {
     @ValueSource(
             strings = {
                 "UPDATE t SET quota = quota + 1",
+                "DELETE FROM copied; INSERT INTO copied VALUES (1, 1); UPDATE t SET quota = quota + 1",
                 "UPDATE t SET quota = quota + 1 WHERE id IN (SELECT id FROM t WHERE visits >= 0)",
                 "MERGE INTO t KEY (id) SELECT id, visits, quota + 1 FROM t",
                 "MERGE INTO t USING SYSTEM_RANGE(1, 40) s ON id = s.X WHEN MATCHED THEN UPDATE SET quota = quota + 1"

@@ -140,10 +140,10 @@ public final class FlotillaSession implements MovableSession {
         SQLException failure = null;
         try {
             StatementDescription statement = describe(loop, beganNs);
-            if (!onlyPrepares && connection.gate() != null && statement.mayHaveOtherEffects()) {
+            isScript = !onlyPrepares && runsInParts(statement);
+            if (!onlyPrepares && connection.gate() != null && (isScript || statement.mayHaveOtherEffects())) {
                 connection.gate().beforeOtherEffects();
             }
-            isScript = !onlyPrepares && (statement.kind() == Kind.PARTS || statement.kind() == Kind.SCRIPT_FILE);
             // The statements of a script pass here one by one.
             isMeasured = !onlyPrepares && !isScript && loop.usage() != null;
             if (isMeasured) {
@@ -180,6 +180,12 @@ public final class FlotillaSession implements MovableSession {
         }
     }
 
+    private boolean runsInParts(StatementDescription statement) {
+        return statement.kind() == Kind.PARTS
+                || statement.kind() == Kind.SCRIPT_FILE
+                || (statement.kind() == Kind.OTHER && !statement.parts().isEmpty() && getAutoCommit());
+    }
+
     /** The audit log also reports DDL that the guard has refused. */
     private StatementDescription refused(String sql) {
         return sql == null || closed || isClosedByH2() || !database.keySpace().isProtected()
@@ -199,7 +205,9 @@ public final class FlotillaSession implements MovableSession {
             throw SqlErrorConverter.twoPhaseCommit();
         }
         ScriptExecutor executor = new ScriptExecutor(this);
-        return script.kind() == Kind.PARTS ? executor.runParts(script.parts(), work) : executor.runFile(sql, work);
+        return script.kind() == Kind.SCRIPT_FILE
+                ? executor.runFile(sql, work)
+                : executor.runParts(script.parts(), work);
     }
 
     /** Lets a transaction that a job has rejected fail only once. */

@@ -133,7 +133,8 @@ public final class StatementAnalyzer {
         } else if (hidesRest) {
             parts.tables.addAll(TemporaryTableCopier.global(session.getDatabase()));
         }
-        return result(Kind.OTHER, List.of());
+        List<String> texts = text().partsAroundChanges();
+        return result(Kind.OTHER, texts.size() > 1 ? texts : List.of());
     }
 
     private StatementDescription single(Prepared written) {

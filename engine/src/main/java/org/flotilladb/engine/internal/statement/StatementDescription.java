@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param tables the tables that the statement uses, also through views. For a DDL statement also the temporary tables that it may name
  * @param ddl null unless the statement may change the catalog
  * @param sequences null if the statement takes no values from sequences, except through defaults of columns, functions and triggers
- * @param parts for {@link Kind#PARTS}, the texts that run one after the other; for PREPARE and DEALLOCATE, the name; otherwise empty
+ * @param parts for {@link Kind#PARTS}, the texts that run one after the other; for {@link Kind#OTHER}, those that do so in autocommit
+ *     mode, where each must be able to run again after a conflict; for PREPARE and DEALLOCATE, the name; otherwise empty
  */
 public record StatementDescription(
         Kind kind,

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.flotilladb.engine.SqlTokens;
 import org.flotilladb.engine.SqlTokens.Token;
 import org.h2.engine.Mode;
@@ -28,6 +29,8 @@ public final class StatementText {
             "REVOKE",
             "RUNSCRIPT",
             "TRUNCATE");
+
+    private static final Set<String> CHANGES = Set.of("UPDATE", "DELETE", "MERGE", "REPLACE");
 
     private final String sql;
     private final List<Token> tokens;
@@ -69,8 +72,20 @@ public final class StatementText {
         return tokens.stream().anyMatch(token -> token.isName() && token.text().equals(upper));
     }
 
-    /** Cuts the text before and after each DDL statement. A text with parameters stays whole, because H2 numbers them through. */
+    /** Cuts the text before and after each DDL statement. */
     List<String> parts() {
+        return cutAround(StatementText::defines);
+    }
+
+    /** Cuts the text before and after each statement whose writes depend on rows that other sessions may change. */
+    List<String> partsAroundChanges() {
+        return cutAround(statement -> CHANGES.stream().anyMatch(statement.get(0)::is)
+                || (statement.get(0).is("INSERT")
+                        && statement.stream().anyMatch(token -> token.is("SELECT") || token.is("UPDATE"))));
+    }
+
+    /** A text with parameters stays whole, because H2 numbers them through. */
+    private List<String> cutAround(Predicate<List<Token>> standsAlone) {
         if (tokens.stream().anyMatch(token -> token.is("?") || token.is("$"))) {
             return List.of(sql);
         }
@@ -82,7 +97,7 @@ public final class StatementText {
             while (tokens.get(next).start() < statement.get(0).start()) {
                 next++;
             }
-            if (defines(statement) || defines(statements.get(i - 1))) {
+            if (standsAlone.test(statement) || standsAlone.test(statements.get(i - 1))) {
                 int semicolon = tokens.get(next - 1).start();
                 parts.add(sql.substring(start, semicolon));
                 start = semicolon + 1;
