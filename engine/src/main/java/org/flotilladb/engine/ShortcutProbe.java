@@ -51,6 +51,11 @@ public abstract class ShortcutProbe {
         return IS_ENABLED ? Math.min(usual, installed.maxRows()) : usual;
     }
 
+    /** Returns a threshold in conflicts. A probe that lowers the others causes only one conflict in a statement. */
+    public static int conflicts(int usual) {
+        return rows(Integer.MAX_VALUE) < Integer.MAX_VALUE ? 1 : usual;
+    }
+
     public static Restart atRow(String user) {
         return installed.readsRow(user);
     }

@@ -63,7 +63,7 @@ final class ContendedKeys {
     }
 
     boolean areWorthLocking() {
-        return conflicts >= ShortcutProbe.rows(CONFLICTS_OF_ONE_ROW)
+        return conflicts >= ShortcutProbe.conflicts(CONFLICTS_OF_ONE_ROW)
                 || keys.stream().limit(2).filter(CatalogKeys::isRow).count() > 1;
     }
 
