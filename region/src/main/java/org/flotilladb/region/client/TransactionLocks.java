@@ -247,7 +247,7 @@ final class TransactionLocks {
             if (!isWanted(attempt)) {
                 return;
             }
-            if (lateNs > 2 * pauseNs) {
+            if (lateNs > client.settings().operationTimeoutMs() * 1_000_000L) {
                 finish(attempt, LockErrors.noResponse());
                 release(attempt.lastPart);
                 return;
@@ -336,7 +336,8 @@ final class TransactionLocks {
         keeper.lease().renewIfOld();
         resolver.deferred().sendIfLocked(part);
         long requestTimeoutMs = client.settings().requestTimeoutMs();
-        long deadlineNs = Math.max(attempt.deadlineNs, nowNs) + requestTimeoutMs * 1_000_000L;
+        // The lock timeout limits the wait for another transaction, not the search for a leader.
+        long deadlineNs = client.router().deadlineNs() + waitMs * 1_000_000L;
         // A live leader responds earlier, at the latest to report a repeated request.
         long responseMs = Math.min(waitMs, 2 * requestTimeoutMs) + requestTimeoutMs;
         // At a new leader, the request of an ended wait would take locks and close deadlock cycles.

@@ -375,6 +375,14 @@ class LocksScenarioTest {
         done(waiting);
     }
 
+    @Test
+    void lockRequestWithoutWaitOutlastsHostLoss() {
+        Transaction hurried = two.begin(true);
+        done(hurried.get(LEFT));
+        vanish(world.servers().get(0).address());
+        done(hurried.lock(LEFT, 0));
+    }
+
     /** A host that vanishes closes no connection, so each request to it takes the full timeout. */
     @Test
     void clientRemembersNewPlacementLeader() {
