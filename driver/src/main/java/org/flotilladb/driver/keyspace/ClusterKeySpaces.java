@@ -82,7 +82,7 @@ public final class ClusterKeySpaces {
         }
         TransactionClient client = new TransactionClient(settings, environment);
         client.named(thisProcess());
-        NettyTransport forListening = transport.sibling();
+        NettyTransport forListening = transport.sibling(network.handshake());
         return new RegionKeySpace(
                 client,
                 isProtected(hosts, security)

@@ -12,7 +12,7 @@ import org.flotilladb.proto.login.LoginCredentials;
 /**
  * Sends messages and requests over TCP. It opens one connection to each address on first use, and reopens it after a pause when it
  * breaks. One-way messages are dropped while the connection is closed or its buffer is full. Requests wait for the handshake, up to a
- * limit. Safe for use by many threads.
+ * limit. Requests to a node that is known to be silent fail at once. Safe for use by many threads.
  */
 public final class NettyTransport implements MessageTransport {
     /** It may have been sent. */
@@ -29,6 +29,7 @@ public final class NettyTransport implements MessageTransport {
     private final ClientSecurity security;
     private final Runnable onClose;
     private final ConcurrentHashMap<String, NodeConnection> connections = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, NodeSilence> silences;
     private final AtomicLong ids = new AtomicLong();
     private final MessageGroup.Destination together = writes -> write(() -> writes.forEach(Runnable::run));
     private volatile boolean closed;
@@ -41,15 +42,25 @@ public final class NettyTransport implements MessageTransport {
 
     /** @param onClose runs when the transport is closed; closes the threads if no other component uses them */
     public NettyTransport(NettyThreads threads, HandshakePolicy policy, ClientSecurity security, Runnable onClose) {
+        this(threads, policy, security, onClose, new ConcurrentHashMap<>());
+    }
+
+    private NettyTransport(
+            NettyThreads threads,
+            HandshakePolicy policy,
+            ClientSecurity security,
+            Runnable onClose,
+            ConcurrentHashMap<String, NodeSilence> silences) {
+        this.silences = silences;
         this.threads = threads;
         this.policy = policy;
         this.security = security;
         this.onClose = onClose;
     }
 
-    /** A transport with the same threads and login, and connections of its own. The caller closes it. */
-    public NettyTransport sibling() {
-        return new NettyTransport(threads, policy, security, () -> {});
+    /** A transport with the same threads, login and knowledge of silent nodes, and connections of its own. The caller closes it. */
+    public NettyTransport sibling(HandshakePolicy ownPolicy) {
+        return new NettyTransport(threads, ownPolicy, security, () -> {}, silences);
     }
 
     @Override
@@ -122,6 +133,10 @@ public final class NettyTransport implements MessageTransport {
         return known != null
                 ? known
                 : connections.computeIfAbsent(address, newAddress -> new NodeConnection(this, newAddress));
+    }
+
+    NodeSilence silence(String address) {
+        return silences.computeIfAbsent(address, unknown -> new NodeSilence());
     }
 
     NettyThreads threads() {

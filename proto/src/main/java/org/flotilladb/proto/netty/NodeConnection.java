@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection of a {@link NettyTransport} to one address. It is opened on first use, and opened again after a pause when it breaks. Safe
- * for use by many threads.
+ * The connection of a {@link NettyTransport} to one address. It is opened on first use, and opened again after a pause when it breaks.
+ * While the node is silent, requests do not wait for it. Safe for use by many threads.
  */
 final class NodeConnection {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnection.class);
@@ -61,6 +61,7 @@ final class NodeConnection {
 
     private long waitingBytes;
     private final LastProgress progress = new LastProgress();
+    private final NodeSilence silence;
 
     private volatile Channel open;
     /** Whether the open connection needs a new handshake as soon as this side knows its cluster. */
@@ -79,6 +80,8 @@ final class NodeConnection {
         this.names = names;
         this.transport = transport;
         this.address = address;
+        this.silence = transport.silence(address);
+        silence.add(this);
     }
 
     void send(Envelope message) {
@@ -126,7 +129,16 @@ final class NodeConnection {
         transport.threads().transfers().record();
     }
 
+    void heard() {
+        silence.heard();
+    }
+
     void submit(PendingRequest one) {
+        Failure silent = silence.refusal();
+        if (silent != null) {
+            fail(one.id, silent);
+            return;
+        }
         Channel channel = open;
         if (channel == null) {
             Failure refused = null;
@@ -215,6 +227,26 @@ final class NodeConnection {
         }
     }
 
+    /** Ends the wait of all requests for a node that has fallen silent. */
+    void failAll(Failure notSent) {
+        takeWaiting().forEach(one -> fail(one.id, notSent));
+        // A request that another thread is submitting may not be written. LOST is true of it, too.
+        failPending(new Failure(Failure.Kind.LOST, notSent.message()));
+    }
+
+    private synchronized List<PendingRequest> takeWaiting() {
+        List<PendingRequest> all = new ArrayList<>(waiting);
+        waiting.clear();
+        waitingBytes = 0;
+        return all;
+    }
+
+    private void failPending(Failure failure) {
+        for (Long id : new ArrayList<>(pending.keySet())) {
+            fail(id, failure);
+        }
+    }
+
     private void connect() {
         synchronized (this) {
             if (connecting || open != null || transport.isClosed() || System.nanoTime() - nextAttemptNs < 0) {
@@ -249,6 +281,8 @@ final class NodeConnection {
             }
             if (addresses.hasNext() && !transport.isClosed()) {
                 connectToAny(addresses);
+            } else if (done.cause() instanceof ConnectTimeoutException) {
+                silent(null, "connection timed out");
             } else {
                 down(null, new Failure(Failure.Kind.NOT_SENT, reason(done.cause())));
             }
@@ -270,9 +304,6 @@ final class NodeConnection {
         }
         if (cause instanceof UnknownHostException) {
             return "the host is not known";
-        }
-        if (cause instanceof ConnectTimeoutException) {
-            return "connection timed out";
         }
         return cause instanceof ConnectException ? "connection refused" : String.valueOf(cause.getMessage());
     }
@@ -300,6 +331,7 @@ final class NodeConnection {
 
     /** The handshake is done. Sends the requests that have waited for it. */
     void up(Channel channel, boolean isFinal) {
+        heard();
         List<PendingRequest> ready;
         synchronized (this) {
             if (transport.isClosed()) {
@@ -310,9 +342,7 @@ final class NodeConnection {
             open = channel;
             connecting = false;
             pauseNs = FIRST_PAUSE_NS;
-            ready = new ArrayList<>(waiting);
-            waiting.clear();
-            waitingBytes = 0;
+            ready = takeWaiting();
         }
         for (PendingRequest one : ready) {
             if (pending.containsKey(one.id)) {
@@ -321,8 +351,35 @@ final class NodeConnection {
         }
     }
 
-    /** The connection is closed, or could not be opened. */
+    /** The connection is closed, or could not be opened, because nothing has come from the node. */
+    void silent(Channel channel, String how) {
+        Failure why = new Failure(Failure.Kind.NOT_SENT, how);
+        if (!transport.isClosed()) {
+            // First, because the handlers of the failed requests send the next ones.
+            silence.noticed(noConnection(why));
+        }
+        end(channel, why);
+        connectWhileSilent();
+    }
+
+    /** No request starts an attempt while the node is silent. */
+    private void connectWhileSilent() {
+        if (!transport.isClosed() && silence.lasts()) {
+            transport.threads().group().schedule(this::connect, pauseLeftNs(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private synchronized long pauseLeftNs() {
+        return nextAttemptNs - System.nanoTime();
+    }
+
+    /** The connection is closed, or could not be opened, for a reason that costs no wait. */
     void down(Channel channel, Failure why) {
+        silence.forget();
+        end(channel, why);
+    }
+
+    private void end(Channel channel, Failure why) {
         List<PendingRequest> never;
         boolean wasOpen;
         boolean repeated;
@@ -341,9 +398,7 @@ final class NodeConnection {
                 nextAttemptNs = System.nanoTime() + pauseNs;
                 pauseNs = Math.min(MAX_PAUSE_NS, pauseNs * 2);
             }
-            never = new ArrayList<>(waiting);
-            waiting.clear();
-            waitingBytes = 0;
+            never = takeWaiting();
         }
         if (isPermanent(why) && !repeated) {
             LOG.warn("A node is not used: {}", why.message());
@@ -352,9 +407,7 @@ final class NodeConnection {
             fail(one.id, why.kind() == Failure.Kind.NOT_SENT ? noConnection(why) : why);
         }
         if (wasOpen) {
-            for (Long id : new ArrayList<>(pending.keySet())) {
-                fail(id, new Failure(Failure.Kind.LOST, "the connection to " + address + " broke"));
-            }
+            failPending(new Failure(Failure.Kind.LOST, "the connection to " + address + " broke"));
         }
     }
 
@@ -382,13 +435,9 @@ final class NodeConnection {
 
     void close() {
         // Before the channel is closed, so that the requests fail with CLOSED and not with LOST.
-        for (Long id : new ArrayList<>(pending.keySet())) {
-            fail(id, NettyTransport.CLOSED);
-        }
-        synchronized (this) {
-            waiting.clear();
-            waitingBytes = 0;
-        }
+        failPending(NettyTransport.CLOSED);
+        takeWaiting();
+        silence.remove(this);
         Channel channel = open;
         if (channel != null) {
             channel.close();

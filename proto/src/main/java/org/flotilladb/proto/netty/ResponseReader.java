@@ -33,6 +33,8 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     private boolean isFinal;
 
     private boolean ended;
+    private boolean hasReceivedFrame;
+    private boolean isSilent;
     private Failure why = new Failure(Failure.Kind.NOT_SENT, "the connection was closed");
 
     ResponseReader(NettyTransport transport, NodeConnection connection, String address) {
@@ -59,6 +61,8 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     private void giveUp(ChannelHandlerContext context) {
         if (!welcome) {
             why = new Failure(Failure.Kind.NOT_SENT, "it accepts connections, but does not answer");
+            // A node that has begun a login runs, and may wait for a majority.
+            isSilent = !hasReceivedFrame;
             context.close();
         }
     }
@@ -67,6 +71,7 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     protected void channelRead0(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
         Frame frame = FrameCodec.read(buffer);
         if (!welcome) {
+            hasReceivedFrame = true;
             if (!frame.envelope().hasHandshake()) {
                 throw new ProtocolException("its first frame is no handshake");
             }
@@ -107,7 +112,7 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
         welcome = true;
         isFinal = policy.isFinal(remote);
         FrameCodec.welcome(context.pipeline());
-        context.pipeline().addFirst(new SilenceDetector(transport.nextId()));
+        context.pipeline().addFirst(new SilenceDetector(transport.nextId(), connection::isIdle, connection::heard));
         if (remote.getPacesFrames()) {
             context.pipeline().addBefore(context.name(), null, FramePacer.ofClient(connection::transferAdvanced));
         }
@@ -177,7 +182,12 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        if (!ended) {
+        if (ended) {
+            return;
+        }
+        if (isSilent) {
+            connection.silent(context.channel(), why.message());
+        } else {
             connection.down(context.channel(), why);
         }
     }
@@ -185,6 +195,7 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         LOG.debug("The connection to {} fails: {}", address, cause.getMessage());
+        isSilent |= cause instanceof SilenceDetector.SilentConnectionException;
         String tls = login == null ? null : TlsFailure.reason(cause);
         close(
                 context,

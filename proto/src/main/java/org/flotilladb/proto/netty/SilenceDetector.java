@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
@@ -14,37 +15,44 @@ import org.flotilladb.proto.netty.FrameCodec.Frame;
  * sends again, while a new connection works at once.
  *
  * <p>A request may take long, and messages have no response. So this handler first sends a request that any node answers immediately.
- * Connections without traffic cost nothing. Runs on the event loop of the connection.
+ * Connections without traffic cost nothing. It counts ticks, so a pause of this process is no silence of the node. Runs on the event loop
+ * of the connection.
  */
 final class SilenceDetector extends ChannelDuplexHandler {
-    /** The time for the answer to the probe. The probe follows a write after a third of this time. */
-    private static final long SILENT_MS = 3000;
+    static final long TICK_MS = 250;
+    static final int PROBE_TICKS = 4;
+    static final int SILENT_TICKS = 15;
 
     private static final Envelope PROBE = Envelope.newBuilder()
             .setStatusRequest(NodeStatusRequest.getDefaultInstance())
             .build();
 
     private final long probeId;
-    private final long silentMs;
+    private final BooleanSupplier isIdle;
+    private final Runnable onHeard;
     private boolean watching;
     private boolean heard;
+    private boolean hasWrittenSinceRead;
+    private int silentTicks;
 
-    /** @param probeId the id of the probe, for which the transport has no pending request */
-    SilenceDetector(long probeId) {
-        this(probeId, SILENT_MS);
-    }
-
-    SilenceDetector(long probeId, long silentMs) {
+    /**
+     * @param probeId the id of the probe, for which the transport has no pending request
+     * @param isIdle whether no request waits for its response
+     * @param onHeard runs in each tick in which bytes have arrived
+     */
+    SilenceDetector(long probeId, BooleanSupplier isIdle, Runnable onHeard) {
         this.probeId = probeId;
-        this.silentMs = silentMs;
+        this.isIdle = isIdle;
+        this.onHeard = onHeard;
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        hasWrittenSinceRead = true;
         if (!watching) {
             watching = true;
             heard = false;
-            later(context, silentMs / 3, () -> probeIfSilent(context));
+            scheduleTick(context);
         }
         context.write(message, promise);
     }
@@ -52,35 +60,42 @@ final class SilenceDetector extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         heard = true;
+        hasWrittenSinceRead = false;
         context.fireChannelRead(message);
     }
 
-    private void probeIfSilent(ChannelHandlerContext context) {
-        if (heard || !context.channel().isActive()) {
-            watching = false;
-            return;
+    private void scheduleTick(ChannelHandlerContext context) {
+        context.executor().schedule(() -> tick(context), TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void tick(ChannelHandlerContext context) {
+        silentTicks = heard ? 0 : silentTicks + 1;
+        if (heard) {
+            heard = false;
+            onHeard.run();
         }
-        // Through the whole pipeline, because this handler sees only bytes. `watching` is still set.
-        context.channel()
-                .writeAndFlush(new Frame(probeId, PROBE), context.channel().voidPromise());
-        later(context, silentMs, () -> {
+        if (!context.channel().isActive() || (!hasWrittenSinceRead && isIdle.getAsBoolean())) {
             watching = false;
-            if (!heard && context.channel().isActive()) {
-                context.fireExceptionCaught(new SilentConnectionException(silentMs + silentMs / 3));
+            silentTicks = 0;
+        } else if (silentTicks == SILENT_TICKS) {
+            context.fireExceptionCaught(new SilentConnectionException());
+        } else {
+            scheduleTick(context);
+            if (silentTicks == PROBE_TICKS) {
+                // Through the whole pipeline, because this handler sees only bytes.
+                context.channel()
+                        .writeAndFlush(
+                                new Frame(probeId, PROBE), context.channel().voidPromise());
             }
-        });
+        }
     }
 
-    private static void later(ChannelHandlerContext context, long delayMs, Runnable task) {
-        context.executor().schedule(task, delayMs, TimeUnit.MILLISECONDS);
-    }
-
-    /** The node has sent nothing for this time, although it was asked. */
+    /** The node has sent nothing, although it was asked. */
     static final class SilentConnectionException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        SilentConnectionException(long silentMs) {
-            super("nothing has come from it for " + silentMs + " ms");
+        SilentConnectionException() {
+            super("it does not answer");
         }
     }
 }

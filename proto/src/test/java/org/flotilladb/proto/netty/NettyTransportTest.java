@@ -1,6 +1,7 @@
 package org.flotilladb.proto.netty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -353,12 +354,59 @@ class NettyTransportTest {
     }
 
     @Test
-    void missingHandshakeTimesOut() throws Exception {
+    void missingHandshakeTimesOutOnce() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            Failure failure = ask("127.0.0.1:" + silent.getLocalPort(), STATUS_REQUEST, LONG_MS)
-                    .failure();
+            String address = "127.0.0.1:" + silent.getLocalPort();
+            Failure failure = ask(address, STATUS_REQUEST, LONG_MS).failure();
             assertEquals(Failure.Kind.NOT_SENT, failure.kind());
             assertTrue(failure.message().contains("does not answer"), failure.message());
+            // The transport tries again by itself.
+            try (Socket first = silent.accept();
+                    Socket second = silent.accept()) {
+                assertEquals(
+                        failure, ask(address, STATUS_REQUEST, LONG_MS).result.getNow(null));
+            }
+        }
+    }
+
+    @Test
+    void pausedNodeCostsOneWaitUntilItIsHeardAgain() throws Exception {
+        Node node = new Node();
+        try (Door door = new Door(serve(0, node));
+                NettyTransport sibling = transport.sibling(HandshakePolicy.CLIENT)) {
+            requestUntilResponse(door.address());
+            door.open = new CompletableFuture<>();
+            Outcome written = ask(door.address(), HELD, LONG_MS);
+            Outcome withoutHandshake = new Outcome();
+            sibling.request(door.address(), HELD, LONG_MS, withoutHandshake);
+            assertEquals(Failure.Kind.LOST, written.failure().kind());
+            Failure silence = withoutHandshake.failure();
+            assertEquals(Failure.Kind.NOT_SENT, silence.kind());
+            for (NettyTransport each : List.of(transport, sibling)) {
+                assertEquals(
+                        silence,
+                        each.ask(door.address(), HELD, LONG_MS).getNow(null).failure());
+            }
+            door.open.complete(null);
+            requestUntilResponse(door.address());
+            assertNull(
+                    sibling.ask(door.address(), STATUS_REQUEST, LONG_MS).get().failure());
+            node.held.take();
+            assertTrue(node.held.isEmpty(), "only the lost request has arrived");
+        }
+    }
+
+    @Test
+    void silentConnectionDoesNotEndRequestsToNodeThatAnotherOneHears() throws Exception {
+        Node node = new Node();
+        try (NettyServer server = serve(0, node)) {
+            Outcome slow = ask(address(server), HELD, LONG_MS);
+            MessageHandler.Responder responder = node.held.take();
+            NodeConnection starved = new NodeConnection(transport, address(server));
+            starved.heard();
+            starved.silent(null, "it does not answer");
+            responder.respond(status(7));
+            assertEquals(status(7), slow.get());
         }
     }
 
@@ -639,6 +687,9 @@ class NettyTransportTest {
         private final NettyServer server;
         final BlockingQueue<CompletableFuture<Integer>> connections = new LinkedBlockingQueue<>();
 
+        /** Until it completes, the node receives nothing, like a paused process. */
+        volatile CompletableFuture<Void> open = CompletableFuture.completedFuture(null);
+
         Door(NettyServer server) throws IOException {
             this.server = server;
             run(() -> {
@@ -654,7 +705,7 @@ class NettyTransportTest {
             });
         }
 
-        private static int pass(Socket from, Socket to) throws IOException {
+        private int pass(Socket from, Socket to) throws IOException {
             DataInputStream in = new DataInputStream(from.getInputStream());
             DataOutputStream out = new DataOutputStream(to.getOutputStream());
             int frames = 0;
@@ -667,6 +718,7 @@ class NettyTransportTest {
                     return frames;
                 }
                 byte[] frame = in.readNBytes(length);
+                open.join();
                 out.writeInt(length);
                 out.write(frame);
                 frames++;

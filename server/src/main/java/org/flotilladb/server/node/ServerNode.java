@@ -109,6 +109,7 @@ public final class ServerNode implements AutoCloseable {
     private final NodeSecurity security;
     private final boolean exposed;
     private final NodeHandshake policy;
+    private final NettyTransport transport;
 
     /** Completes when the directory belongs to a Store of a cluster. */
     private final CompletableFuture<Void> accepted = new CompletableFuture<>();
@@ -226,7 +227,7 @@ public final class ServerNode implements AutoCloseable {
                     fatal.accept(message);
                 }
             });
-            NettyTransport transport = keep(new NettyTransport(threads, policy, security.client(), () -> {}));
+            transport = keep(new NettyTransport(threads, policy, security.client(), () -> {}));
             DiskQuota disk = new DiskQuota(directory, limits.diskBytes());
             store = new Store(
                     storeSettings(nodeId, peers)
@@ -653,9 +654,9 @@ public final class ServerNode implements AutoCloseable {
         return store;
     }
 
-    /** Connections to the other nodes for clients in this process. */
+    /** Connections to the other nodes for clients in this process. They learn from the Store which nodes are silent. */
     MessageTransport clientTransport() {
-        return new NettyTransport(threads, policy.ofClients(), security.client(), () -> {});
+        return transport.sibling(policy.ofClients());
     }
 
     /** Returns the counters of the Store since its start. */
