@@ -4,6 +4,7 @@ package org.flotilladb.proto;
  * The versions of a cluster. Nodes of different releases run in one cluster while it is upgraded. The Placement Driver raises the
  * version when all Stores know a higher one, and never lowers it. A node may send a message, or write a log entry, that older releases
  * do not know only if the version of the cluster permits it: {@code clusterVersion() >= ClusterVersion.NEWEST_READS}.
+ * Each field states its version in its definition, see {@code versions.proto}.
  */
 public final class ClusterVersion {
     /** The messages and log entries of the releases that know no versions (commit 21339fb). */
@@ -36,6 +37,9 @@ public final class ClusterVersion {
     /** Requests for a safe point and for the compaction of a Store. */
     public static final int COMPACTION = 3;
 
+    /** Requests for the values of sequences. */
+    public static final int ORDERED_SEQUENCES = 3;
+
     /** Programs with LIKE or an order, and programs for index entries. */
     public static final int INDEX_PROGRAMS = 4;
 
@@ -47,6 +51,12 @@ public final class ClusterVersion {
 
     /** Requests for which the leader takes the timestamp of their statement. */
     public static final int LATE_TIMESTAMPS = 5;
+
+    /** Requests for smaller chunks of a Raft snapshot. */
+    public static final int SNAPSHOT_CHUNK_SIZES = 5;
+
+    /** Prewrites that name the prefixes which only their transaction writes. */
+    public static final int OWNED_PREFIXES = 6;
 
     /** Requests for the sessions of other processes, and for the lock waits of a Store. */
     public static final int INQUIRIES = 6;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.SequenceRange;
 import org.flotilladb.proto.SequenceValuesRequest;
 import org.flotilladb.proto.SequenceValuesResponse;
@@ -15,6 +16,11 @@ final class PlacementSequences implements SequenceAllocator {
 
     PlacementSequences(PlacementClient placement) {
         this.placement = placement;
+    }
+
+    @Override
+    public boolean isAvailable() {
+        return placement.clusterVersion() >= ClusterVersion.ORDERED_SEQUENCES;
     }
 
     @Override
@@ -46,9 +52,7 @@ final class PlacementSequences implements SequenceAllocator {
     }
 
     private static Answer answer(SequenceValuesResponse response) {
-        return response == null
-                ? null
-                : new Answer(values(response), response.hasValues() ? response.getTicket() : response.getToken());
+        return new Answer(values(response), response.hasValues() ? response.getTicket() : response.getToken());
     }
 
     @Override
@@ -58,16 +62,12 @@ final class PlacementSequences implements SequenceAllocator {
         if (unusedFrom != null) {
             check.setUnusedFrom(unusedFrom);
         }
-        SequenceValuesResponse response =
-                call(key, SequenceValuesRequest.newBuilder().setCheck(check));
-        return response == null ? 0 : response.getTicket();
+        return call(key, SequenceValuesRequest.newBuilder().setCheck(check)).getTicket();
     }
 
     @Override
     public Values drain(byte[] key) {
-        SequenceValuesResponse response =
-                call(key, SequenceValuesRequest.newBuilder().setDrain(true));
-        return response == null ? null : values(response);
+        return values(call(key, SequenceValuesRequest.newBuilder().setDrain(true)));
     }
 
     private SequenceValuesResponse call(byte[] key, SequenceValuesRequest.Builder request) {

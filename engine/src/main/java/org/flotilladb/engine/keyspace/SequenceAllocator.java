@@ -16,13 +16,15 @@ public interface SequenceAllocator {
      */
     record Answer(Values values, long ticket) {}
 
+    /** False while the cluster has nodes of a release without an allocator; no other method may be called then. Once true, it stays true. */
+    boolean isAvailable();
+
     /**
      * Takes values that are beyond all that were taken before.
      *
      * @param supply has the generation and the increment; with a token also values that were reserved after its answer
      * @param token 0 for none
      * @param atLeast the lowest acceptable value, or null
-     * @return null while the cluster runs a release without an allocator
      */
     Answer take(byte[] key, Values supply, long token, int count, Long atLeast);
 

@@ -132,6 +132,10 @@ final class PlacementLeader {
     /** Runs the periodic tasks. */
     void tick() {
         long nowNs = clock.nanoTime();
+        if (leads) {
+            // In each tick, because the first statements of a new cluster need its version.
+            raiseVersion();
+        }
         if (!leads || nowNs < nextPassNs) {
             return;
         }
@@ -153,7 +157,6 @@ final class PlacementLeader {
         }
         members.look(engine.members(nowNs));
         engine.pass(nowNs);
-        raiseVersion();
     }
 
     private void raiseVersion() {

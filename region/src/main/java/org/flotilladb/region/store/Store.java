@@ -166,7 +166,14 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         OutgoingSnapshots outgoing =
                 new OutgoingSnapshots(settings.members(), data, background, random.fork("snapshots"), this::unreadable);
         incoming = new IncomingSnapshots(
-                settings.members(), data, clock, background, transport, loop, settings.failPoints());
+                settings.members(),
+                data,
+                clock,
+                background,
+                transport,
+                loop,
+                settings.failPoints(),
+                cluster::clusterVersion);
         LockAuthority lockAuthority = new LockAuthority(
                 cluster::askLeader, cluster::clusterVersion, leases, loop::submit, settings.failPoints());
         regions = new ReplicaRegistry(

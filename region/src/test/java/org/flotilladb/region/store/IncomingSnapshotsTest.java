@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KeyValue;
 import org.flotilladb.proto.MessageTransport;
@@ -78,7 +79,8 @@ class IncomingSnapshotsTest {
             scheduler,
             transport,
             new EventLoop(scheduler, true, () -> {}, failure -> ends.add("failure: " + failure)),
-            FailPoints.OFF);
+            FailPoints.OFF,
+            () -> ClusterVersion.HIGHEST);
 
     @Test
     void snapshotAboveLimitFailsUntilAnotherCompletes() {

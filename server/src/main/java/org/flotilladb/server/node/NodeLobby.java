@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.flotilladb.proto.ClusterApplicant;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Handshake;
 import org.flotilladb.proto.JoinRequest;
 import org.flotilladb.proto.KnownCluster;
@@ -100,7 +101,7 @@ final class NodeLobby implements AutoCloseable {
             }
             JoinRequest join = request.toBuilder()
                     .setClusterId(found.init().getClusterId())
-                    .setDiscovered(true)
+                    .setDiscovered(found.clusterVersion() >= ClusterVersion.DISCOVERY)
                     .build();
             long leftMs = settings.timeoutMs() - elapsedMs();
             try {

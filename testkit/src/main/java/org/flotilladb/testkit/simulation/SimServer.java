@@ -48,8 +48,8 @@ final class SimServer {
     private SimulationFailure blocksFailure;
     /** Whether the node is an initial member. Otherwise it joins the cluster. */
     private final boolean initialMember;
-    /** Whether the first incarnation runs a release without cluster versions. The next one is upgraded. */
-    private final boolean beginsOld;
+    /** The highest cluster version that the first incarnation knows. The next one is upgraded. */
+    private final int firstVersion;
 
     private ClusterInvariants.Seen seen;
     private int incarnations;
@@ -82,7 +82,9 @@ final class SimServer {
         this.id = id;
         this.address = address;
         this.random = random;
-        this.beginsOld = initialMember && random.fork("release").nextInt(16) == 0;
+        RandomSource release = random.fork("release");
+        boolean beginsOld = initialMember && release.nextInt(16) == 0;
+        this.firstVersion = beginsOld ? release.nextInt(ClusterVersion.HIGHEST) : ClusterVersion.HIGHEST;
         this.logs = new SimLogStore(world.faults());
         this.data = new SimKvStore(memory, world.faults());
         logs.observer(world.invariants().observer(id));
@@ -173,7 +175,7 @@ final class SimServer {
                 .withPlacement(world.placementSettings())
                 .withDisk(() -> usableBytes, RESERVE_BYTES)
                 .withBlocks(blocks())
-                .withHighestVersion(beginsOld && incarnations == 1 ? ClusterVersion.INITIAL : ClusterVersion.HIGHEST)
+                .withHighestVersion(incarnations == 1 ? firstVersion : ClusterVersion.HIGHEST)
                 .withFailPoints(failPoints);
     }
 

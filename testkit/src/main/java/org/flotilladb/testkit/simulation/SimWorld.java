@@ -7,6 +7,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.HibernationSettings;
@@ -21,6 +23,7 @@ import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.testkit.simulation.check.ClusterInvariants;
 import org.flotilladb.testkit.simulation.check.DamageTracker;
+import org.flotilladb.testkit.simulation.check.FieldVersions;
 import org.flotilladb.testkit.simulation.check.WorkloadKeys;
 import org.flotilladb.testkit.simulation.runtime.EventHash;
 import org.flotilladb.testkit.simulation.runtime.FaultCounts;
@@ -96,6 +99,10 @@ final class SimWorld {
     private long idleUntilNs;
     private boolean working;
     private boolean calm;
+    /** The highest cluster version that a Store has known. */
+    private int clusterVersion;
+    /** The first field that was sent too early, or null. */
+    private String versionViolation;
 
     SimWorld(SimulationSettings settings) {
         this.settings = settings;
@@ -137,6 +144,7 @@ final class SimWorld {
         time = new SimTime(random.fork("time"), hash);
         network = new SimNetwork(time, random.fork("network"), hash, faults);
         network.trace(settings.trace());
+        network.check(this::checkVersion);
         history = new SimHistory(hash, invariants);
         if (random.fork("reads at replicas").nextInt(2) == 0) {
             history.onAcknowledged(this::readAtReplicas);
@@ -533,7 +541,24 @@ final class SimWorld {
         calm = true;
     }
 
+    private void checkVersion(String from, Envelope message) {
+        if (clusterVersion == ClusterVersion.HIGHEST || versionViolation != null) {
+            return;
+        }
+        for (SimServer server : servers) {
+            clusterVersion = Math.max(
+                    clusterVersion, server.store() == null ? 0 : server.store().clusterVersion());
+        }
+        String field = FieldVersions.newerThan(clusterVersion, message);
+        if (field != null) {
+            versionViolation = from + " has sent " + field + " at cluster version " + clusterVersion;
+        }
+    }
+
     void checkViolation() {
+        if (versionViolation != null) {
+            throw new SimulationFailure(versionViolation);
+        }
         if (history.violation() != null) {
             throw new SimulationFailure(history.violation());
         }

@@ -161,6 +161,17 @@ class ClusterVersionTest {
         nodes.forEach(node -> assertEquals(NEW, node.store.clusterVersion(), "before the first response"));
     }
 
+    /** Otherwise the first statements of a new cluster would take blocks of keys, which do not rise across processes. */
+    @Test
+    void newClusterHasItsVersionSoonAfterItsFirstTimestamp() {
+        start(NEW, NEW, NEW);
+        TransactionClient client = client();
+        awaitTimestamp(client);
+        run(200);
+        awaitTimestamp(client);
+        assertEquals(NEW, client.placement().clusterVersion());
+    }
+
     @Test
     void oneOldStoreKeepsTheVersionUntilItIsUpgraded() {
         start(NEW, OLD, NEW);

@@ -23,9 +23,6 @@ import org.h2.schema.Sequence;
 public final class OrderedValues {
     private static final int MAX_ATTEMPTS = 32;
 
-    /** The time after which a process asks again whether the cluster has been upgraded to a release with an allocator. */
-    private static final long WITHOUT_ALLOCATOR_NS = 10_000_000_000L;
-
     /** The values that were reserved for the allocator. Their lock lets one thread of the process reserve at a time. */
     private static final class Supply {
         private final SequenceDemand demand = new SequenceDemand();
@@ -45,9 +42,6 @@ public final class OrderedValues {
     /** The generations of the sequences of which too few values are left to risk a gap. */
     private final Set<Long> nearTheirEnd = ConcurrentHashMap.newKeySet();
 
-    /** Null until the cluster is found to have no allocator. Then rows need not read the clock. */
-    private volatile Long nextAttemptNs;
-
     public OrderedValues(AutonomousTransactions transactions, long databaseId) {
         this.transactions = transactions;
         this.databaseId = databaseId;
@@ -55,8 +49,7 @@ public final class OrderedValues {
     }
 
     boolean isAvailable() {
-        Long fromNs = nextAttemptNs;
-        return allocator != null && (fromNs == null || System.nanoTime() - fromNs >= 0);
+        return allocator != null && allocator.isAvailable();
     }
 
     boolean isNearItsEnd(long generation) {
@@ -80,7 +73,7 @@ public final class OrderedValues {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             long reservations = supply.count;
             Answer answer = allocator.take(key, offer, 0, count, atLeast);
-            if (answer != null && answer.values() == null) {
+            if (answer.values() == null) {
                 synchronized (supply) {
                     if (supply.count != reservations && attempt < MAX_ATTEMPTS / 2) {
                         continue;
@@ -94,10 +87,6 @@ public final class OrderedValues {
                     answer = allocator.take(key, offer, answer.ticket(), count, atLeast);
                     supply.count++;
                 }
-            }
-            if (answer == null) {
-                nextAttemptNs = System.nanoTime() + WITHOUT_ALLOCATOR_NS;
-                return null;
             }
             if (answer.values() != null) {
                 return block(sequence, answer);
@@ -114,7 +103,7 @@ public final class OrderedValues {
                 key(sequence.getId()), new Values(generation, sequence.getIncrement(), 0, 0), count);
         return () -> {
             Answer answer = response.get();
-            return answer == null || answer.values() == null ? null : block(sequence, answer);
+            return answer.values() == null ? null : block(sequence, answer);
         };
     }
 

@@ -232,14 +232,12 @@ public final class PlacementClient {
                 });
     }
 
-    /** Uses the leader's range of a sequence. Completes with null if the leader is of a release without such ranges. */
+    /** Uses the leader's range of a sequence. Needs {@link ClusterVersion#ORDERED_SEQUENCES}. */
     public CompletableFuture<SequenceValuesResponse> sequenceValues(SequenceValuesRequest request) {
         return call(PlacementRequest.newBuilder()
                         .setTimestamp(TimestampRequest.newBuilder().setSequence(request))
                         .build())
-                .thenApply(response -> response.getTimestamp().hasSequence()
-                        ? response.getTimestamp().getSequence()
-                        : null);
+                .thenApply(response -> response.getTimestamp().getSequence());
     }
 
     /** Allocates {@code count} consecutive unique ids and returns the first. */

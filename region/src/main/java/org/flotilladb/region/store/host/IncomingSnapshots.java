@@ -6,6 +6,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Family;
@@ -54,6 +56,7 @@ public final class IncomingSnapshots {
     private final MessageTransport transport;
     private final EventLoop loop;
     private final FailPoints failPoints;
+    private final IntSupplier clusterVersion;
     private final TreeMap<Long, Incoming> byRegion = new TreeMap<>();
     private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
     /** By the address of the sender. Forgotten when no transfer has run for a while. */
@@ -86,7 +89,8 @@ public final class IncomingSnapshots {
             Scheduler scheduler,
             MessageTransport transport,
             EventLoop loop,
-            FailPoints failPoints) {
+            FailPoints failPoints,
+            IntSupplier clusterVersion) {
         this.settings = settings;
         this.data = data;
         this.clock = clock;
@@ -94,6 +98,7 @@ public final class IncomingSnapshots {
         this.transport = transport;
         this.loop = loop;
         this.failPoints = failPoints;
+        this.clusterVersion = clusterVersion;
         this.budgetBytes = settings.bytesPerTick();
     }
 
@@ -232,7 +237,8 @@ public final class IncomingSnapshots {
                     .setSnapshotId(offer.snapshot().getId())
                     .setFamily(Family.forNumber(RegionData.ROWS.get(family).ordinal()))
                     .setFrom(from)
-                    .setMaxBytes(chunkSize.bytes())
+                    .setMaxBytes(
+                            clusterVersion.getAsInt() >= ClusterVersion.SNAPSHOT_CHUNK_SIZES ? chunkSize.bytes() : 0)
                     .build();
             askedNs = clock.nanoTime();
             request(asked, this);

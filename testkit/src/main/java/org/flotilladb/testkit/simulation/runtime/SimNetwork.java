@@ -31,6 +31,7 @@ public final class SimNetwork {
     private PrintStream trace;
     private Listener listener = (from, message) -> {};
     private UnaryOperator<Envelope> filter = UnaryOperator.identity();
+    private Listener check = (from, message) -> {};
     private int lossPerMille;
     private int repeatPerMille;
     private int latePerMille;
@@ -65,7 +66,13 @@ public final class SimNetwork {
         filter = replacement;
     }
 
+    /** Like {@link #listen}, for an invariant that holds beside the listener of a test. */
+    public void check(Listener invariant) {
+        check = invariant;
+    }
+
     private void traced(String from, String to, String what, Envelope message) {
+        check.leaves(from, message);
         listener.leaves(from, message);
         if (trace != null) {
             trace.println(time.nowNs() / 1000 + " us " + from + " -> " + to + " " + what + " "
