@@ -1,13 +1,17 @@
-import java.sql.DriverManager;
+import java.nio.file.*;
+import java.sql.*;
 import java.util.Scanner;
 import java.util.Set;
+import java.util.concurrent.*;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.server.cli.history.*;
 import org.flotilladb.testkit.history.*;
 import org.flotilladb.testkit.history.check.HistoryCheckers;
 
 /**
- * Runs one workload without a pause until the standard input ends, and checks its history. The input has one line for
- * each step of the upgrade. The answer to a line follows when a fixed number of further transactions has committed.
+ * Runs a workload and a script without a pause until the standard input ends, and checks the history of the workload.
+ * The input has one line for each step of the upgrade. The answer to a line follows when a fixed number of further
+ * transactions has committed, and the script has run from its start to its end. Arguments: the URL, the script.
  */
 public class UpgradeLoad {
     private static final int COMMITS_PER_STEP = 200;
@@ -15,25 +19,70 @@ public class UpgradeLoad {
     /** Transactions of the workload conflict with one another. Any other error is a lost request. */
     private static final Set<String> CONFLICTS = Set.of("40001", "HYT00", "23505");
 
+    private static final int MAX_ATTEMPTS = 10;
+
+    private static final AtomicInteger scriptRuns = new AtomicInteger();
+    private static volatile boolean isOver;
+
     public static void main(String[] args) throws Exception {
         var options = new HistoryRun.Options(WorkloadKind.LIST_APPEND, ConsistencyLevel.SNAPSHOT, 4, 1, true);
         ClientHistory history;
         try (HistoryRun run = new HistoryRun(() -> DriverManager.getConnection(args[0]), options, null)) {
             run.prepare();
             run.start();
+            CompletableFuture<Void> script = CompletableFuture.runAsync(() -> repeat(args[0], Path.of(args[1])));
             for (Scanner steps = new Scanner(System.in); steps.hasNextLine(); ) {
                 String step = steps.nextLine();
                 int wanted = run.okCount() + COMMITS_PER_STEP;
+                int wantedRuns = scriptRuns.get() + 2;
                 run.awaitOk(wanted, STEP_LIMIT_MS);
                 if (run.okCount() < wanted) {
                     throw new AssertionError("the workload makes no progress: " + step);
                 }
+                for (long leftMs = STEP_LIMIT_MS; scriptRuns.get() < wantedRuns; leftMs -= 100) {
+                    if (script.isDone() || leftMs < 0) {
+                        script.getNow(null);
+                        throw new AssertionError("the script makes no progress: " + step);
+                    }
+                    Thread.sleep(100);
+                }
                 System.out.println(step + ": " + run.okCount() + " transactions have committed");
             }
+            isOver = true;
+            script.join();
             history = run.finish();
         }
         HistoryReport report = new HistoryReport(history, HistoryCheckers.check(history));
         report.print(System.err);
         System.exit(report.isGood() && CONFLICTS.containsAll(HistorySummary.of(history).errors().keySet()) ? 0 : 1);
+    }
+
+    private static void repeat(String url, Path script) {
+        try (Connection connection = DriverManager.getConnection(url);
+                Statement statement = connection.createStatement()) {
+            while (!isOver) {
+                for (String line : Files.readAllLines(script)) {
+                    execute(statement, line);
+                }
+                scriptRuns.incrementAndGet();
+            }
+        } catch (Exception e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    /** The end of a leader may end a transaction. */
+    private static void execute(Statement statement, String line) throws SQLException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                statement.execute(line);
+                return;
+            } catch (SQLException e) {
+                if (!"40001".equals(e.getSQLState()) || attempt == MAX_ATTEMPTS) {
+                    throw new SQLException(line, e);
+                }
+                statement.execute("ROLLBACK");
+            }
+        }
     }
 }
