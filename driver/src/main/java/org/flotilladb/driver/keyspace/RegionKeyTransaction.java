@@ -335,7 +335,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         scope.requireWrite(key);
         requireTimestamp();
         return lockCall(() ->
-                transaction.lockForUpdate(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs, Thread.currentThread()));
+                transaction.lockForUpdate(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs, CancellableWait.caller()));
     }
 
     @Override
@@ -409,7 +409,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private Void awaitCommit() {
         long lockWaitMs = mode.explicit() ? transaction.client().operationTimeoutMs() : mode.lockTimeoutMs();
-        return BlockingCalls.awaitOutcome(transaction.commit(lockWaitMs, Thread.currentThread()));
+        return BlockingCalls.awaitOutcome(transaction.commit(lockWaitMs, CancellableWait.caller()));
     }
 
     /** A cancellation cannot end a commit, but its wait for the locks of others. */

@@ -226,7 +226,10 @@ final class StatementRunner {
         KeyLocks locks = connection.state().locks();
         locks.waitsForRows(waitsLonger ? TABLE_LOCK_TIMEOUT_MS : session.getLockTimeout());
         locks.statementBegins(
-                statement.has(Trait.WRITES_BY_KEY), statement.writesOnlyFromItsRows(), statement.kind() == Kind.OTHER);
+                statement.has(Trait.WRITES_BY_KEY),
+                statement.writesOnlyFromItsRows(),
+                statement.kind() == Kind.OTHER,
+                statement.has(Trait.LOCKS_ROWS));
         boolean writesInQuery = statement.has(Trait.WRITES_IN_QUERY);
         if (!session.getAutoCommit()) {
             T result = writesInQuery ? withSavepoint(work) : work.run(connection.h2());

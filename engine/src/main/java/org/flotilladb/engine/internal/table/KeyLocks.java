@@ -58,6 +58,7 @@ public final class KeyLocks {
     private boolean writesByKey;
 
     private boolean isOfUnknownParts;
+    private boolean mayHaveLockingClause;
     private boolean isReading;
     /** The row that was locked with its read, or null. */
     private Row lockedRow;
@@ -94,7 +95,7 @@ public final class KeyLocks {
     /** Whether the statement has FOR UPDATE. All its locks may then protect the work of other connections. */
     boolean hasLockingClause(SessionLocal session) {
         RunningCommand running = RunningCommand.of(session);
-        return running != null && running.locksRows();
+        return running != null && (mayHaveLockingClause || running.isNested()) && running.locksRows();
     }
 
     /**
@@ -103,7 +104,8 @@ public final class KeyLocks {
      *     again after a conflict, because its other reads would be older than the locked row
      * @param hasUnknownParts whether the text may run several statements, or one that is no query or write
      */
-    public void statementBegins(boolean byKey, boolean readsOnlyItsRows, boolean hasUnknownParts) {
+    public void statementBegins(boolean byKey, boolean readsOnlyItsRows, boolean hasUnknownParts, boolean isForUpdate) {
+        mayHaveLockingClause = isForUpdate || hasUnknownParts;
         isOfUnknownParts = hasUnknownParts;
         writesByKey = byKey && grouping != Grouping.BATCH;
         isReading = false;

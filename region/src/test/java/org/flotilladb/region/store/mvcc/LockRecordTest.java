@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.google.protobuf.ByteString;
 import java.util.HexFormat;
 import java.util.List;
+import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.MutationKind;
 import org.junit.jupiter.api.Test;
 
@@ -26,12 +27,17 @@ class LockRecordTest {
     }
 
     @Test
-    void lockOfAsyncCommitKeepsSecondariesAndValue() {
+    void lockOfAsyncCommitKeepsOwnerSecondariesAndValue() {
         List<ByteString> keys = List.of(ByteString.copyFromUtf8("b"), ByteString.copyFromUtf8("cd"));
         for (List<ByteString> secondaries : List.of(keys, List.<ByteString>of())) {
             for (byte[] value : new byte[][] {null, {}, {1, 2}}) {
+                LockOwner owner = value == null
+                        ? null
+                        : LockOwner.newBuilder().setProcess(-9).setRenewal(10).build();
                 LockRecord lock = LockRecord.decode(
-                        new LockRecord(MutationKind.PUT, new byte[] {'a'}, 5, 6, 7, 8, value, secondaries).encode());
+                        new LockRecord(MutationKind.PUT, new byte[] {'a'}, 5, 6, 7, 8, value, secondaries, owner)
+                                .encode());
+                assertEquals(owner, lock.owner());
                 assertEquals(secondaries, lock.secondaries());
                 assertArrayEquals(value, lock.value());
             }

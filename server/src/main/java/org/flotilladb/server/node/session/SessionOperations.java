@@ -359,6 +359,7 @@ final class SessionOperations implements MarkerGate.Announcements {
 
     /** Any thread. */
     void abandon() {
+        guards().abandon();
         session.abandon();
     }
 
