@@ -16,22 +16,24 @@
   </licenses>
 
   <modules>
-    <module>bom</module>
+    <module>base</module>
     <module>raft</module>
     <module>proto</module>
-    <module>files</module>
     <module>region</module>
-    <module>testkit</module>
-    <module>testkit/relocation</module>
     <module>engine</module>
     <module>driver</module>
     <module>server</module>
-    <module>console</module>
+    <module>tools</module>
+    <module>integrations/console</module>
     <module>cli</module>
-    <module>bundle</module>
+    <module>sql-tests</module>
+    <module>packaging/bundle</module>
     <module>integrations/junit</module>
     <module>integrations/testcontainers</module>
-    <module>sql-tests</module>
+    <module>packaging/bom</module>
+    <module>packaging/relocations/files</module>
+    <module>packaging/relocations/history</module>
+    <module>packaging/relocations/testkit</module>
   </modules>
 
   <properties>
@@ -98,10 +100,11 @@
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-driver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>

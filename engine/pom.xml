@@ -14,7 +14,7 @@
   <properties><module.name>org.flotilladb.engine</module.name></properties>
 
   <dependencies>
-    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId></dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- H2 compares texts by it where it is on the class path. -->

@@ -22,7 +22,12 @@
         <include>docs/**</include>
         <include>packaging/**</include>
       </includes>
-      <excludes><exclude>packaging/archive.xml</exclude></excludes>
+      <excludes>
+        <exclude>packaging/archive.xml</exclude>
+        <exclude>packaging/bom/**</exclude>
+        <exclude>packaging/bundle/**</exclude>
+        <exclude>packaging/relocations/**</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

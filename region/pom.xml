@@ -16,7 +16,7 @@
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-raft</artifactId></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-proto</artifactId></dependency>
-    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-files</artifactId></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>

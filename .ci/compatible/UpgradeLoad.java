@@ -4,9 +4,9 @@ import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.flotilladb.server.cli.history.*;
-import org.flotilladb.testkit.history.*;
-import org.flotilladb.testkit.history.check.HistoryCheckers;
+import org.flotilladb.tools.workload.*;
+import org.flotilladb.tools.history.*;
+import org.flotilladb.tools.history.check.HistoryCheckers;
 
 /**
  * Runs a workload and a script without a pause until the standard input ends, and checks the history of the workload.

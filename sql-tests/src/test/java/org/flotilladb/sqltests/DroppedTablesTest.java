@@ -16,7 +16,7 @@ import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.server.node.EmbeddedNodes;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.flotilladb.sqltests.leaks.RepeatedUse;
 import org.flotilladb.sqltests.processes.JavaProcess;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

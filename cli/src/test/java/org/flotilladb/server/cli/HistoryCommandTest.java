@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.flotilladb.testkit.history.ClientOperation;
-import org.flotilladb.testkit.history.ConsistencyLevel;
-import org.flotilladb.testkit.history.HistoryStep;
-import org.flotilladb.testkit.history.OperationOutcome;
-import org.flotilladb.testkit.history.WorkloadKind;
-import org.flotilladb.testkit.history.file.HistoryReader;
-import org.flotilladb.testkit.history.file.HistoryWriter;
+import org.flotilladb.tools.history.ClientOperation;
+import org.flotilladb.tools.history.ConsistencyLevel;
+import org.flotilladb.tools.history.HistoryStep;
+import org.flotilladb.tools.history.OperationOutcome;
+import org.flotilladb.tools.history.WorkloadKind;
+import org.flotilladb.tools.history.file.HistoryReader;
+import org.flotilladb.tools.history.file.HistoryWriter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,7 +85,7 @@ class HistoryCommandTest {
         Path file = folder.resolve("bad.jsonl");
         HistoryWriter.write(
                 file,
-                new org.flotilladb.testkit.history.ClientHistory(
+                new org.flotilladb.tools.history.ClientHistory(
                         WorkloadKind.LIST_APPEND,
                         ConsistencyLevel.SNAPSHOT,
                         java.util.Map.of(),

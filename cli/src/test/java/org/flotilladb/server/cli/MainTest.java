@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
 import java.util.List;
-import org.flotilladb.testkit.simulation.SimulationRunner;
-import org.flotilladb.testkit.simulation.SimulationSettings;
+import org.flotilladb.tools.simulation.SimulationRunner;
+import org.flotilladb.tools.simulation.SimulationSettings;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

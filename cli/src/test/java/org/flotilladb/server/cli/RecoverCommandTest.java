@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

@@ -51,7 +51,7 @@ class ArchitectureTest {
                                 ROOT + "..",
                                 "org.flotilladb.raft..",
                                 "org.flotilladb.proto..",
-                                "org.flotilladb.files",
+                                "org.flotilladb.base",
                                 "javax.management",
                                 "com.google.protobuf..",
                                 "org.rocksdb..",
@@ -106,7 +106,7 @@ class ArchitectureTest {
                 "org.flotilladb.raft.."));
         Arrays.stream(to).forEach(each -> allowed.add(ROOT + each));
         if (ROCKSDB.equals(ROOT + from)) {
-            allowed.addAll(List.of("org.rocksdb..", "org.flotilladb.files", "javax.management"));
+            allowed.addAll(List.of("org.rocksdb..", "org.flotilladb.base", "javax.management"));
         }
         return classes()
                 .that()

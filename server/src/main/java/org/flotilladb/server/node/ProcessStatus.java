@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.base.JitCompilers;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import org.flotilladb.driver.jdbc.DriverVersion;
@@ -21,7 +22,7 @@ public final class ProcessStatus {
         return NodeStatusResponse.newBuilder()
                 .setStoreId(store.storeId())
                 .setProcessCpuMs(cpuMs)
-                .setCompilerMs(compilerMs())
+                .setCompilerMs(JitCompilers.totalMs())
                 .setPid(ProcessHandle.current().pid())
                 .setRegions(regions[0])
                 .setLeaders(regions[1])
@@ -55,11 +56,4 @@ public final class ProcessStatus {
                 .build();
     }
 
-    /** How long the JIT compilers of this process have worked; 0 if the JVM does not report it. */
-    public static long compilerMs() {
-        CompilationMXBean compiler = ManagementFactory.getCompilationMXBean();
-        return compiler != null && compiler.isCompilationTimeMonitoringSupported()
-                ? compiler.getTotalCompilationTime()
-                : 0;
-    }
 }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -37,7 +37,7 @@ import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.driver.metrics.FlotillaMetric;
 import org.flotilladb.driver.metrics.FlotillaMetric.MetricScope;
 import org.flotilladb.driver.metrics.FlotillaMetric.MetricSeries;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;

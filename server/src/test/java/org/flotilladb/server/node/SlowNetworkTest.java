@@ -24,7 +24,7 @@ import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Forward;
 import org.flotilladb.proto.PlacementRequest;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

@@ -41,9 +41,9 @@ class ModuleDependencyTest {
 
     private static final String RAFT = "org.flotilladb.raft..";
     private static final String PROTO = "org.flotilladb.proto..";
-    private static final String FILES = "org.flotilladb.files..";
+    private static final String BASE = "org.flotilladb.base..";
     private static final String REGION = "org.flotilladb.region..";
-    private static final String TESTKIT = "org.flotilladb.testkit..";
+    private static final String TOOLS = "org.flotilladb.tools..";
     private static final String ENGINE = "org.flotilladb.engine..";
     private static final String SERVER = "org.flotilladb.server.node..";
     private static final String CONSOLE = "org.flotilladb.console..";
@@ -110,7 +110,7 @@ class ModuleDependencyTest {
     @Test
     void shellAndBenchmarkUsePlainJdbc() {
         noClasses()
-                .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo.."))
+                .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo..", "org.flotilladb.tools.bench..", "org.flotilladb.tools.workload.."))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(REGION, PROTO, ENGINE, "org.flotilladb.driver..")
                         // Only a text utility, without H2 and without a database.
@@ -121,7 +121,7 @@ class ModuleDependencyTest {
     @Test
     void onlyLocalFilesUsesPosixPermissions() {
         noClasses()
-                .that(DescribedPredicate.not(resideInAPackage(FILES)))
+                .that(DescribedPredicate.not(resideInAPackage(BASE)))
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java.nio.file.attribute.Posix.*")
@@ -183,8 +183,7 @@ class ModuleDependencyTest {
         assertTrue(driver.containsKey("h2") && driver.containsKey("flotilla-raft"), driver.toString());
         assertEquals(
                 List.of(
-                        "flotilla-engine",
-                        "flotilla-files",
+                        "flotilla-base", "flotilla-engine",
                         "flotilla-proto",
                         "flotilla-raft",
                         "flotilla-region",
@@ -204,11 +203,9 @@ class ModuleDependencyTest {
     }
 
     @Test
-    void historyCheckersUseOnlyTheJdk() {
-        classes()
-                .that(resideInAPackage("org.flotilladb.testkit.history.."))
+    void historyCheckersUseOnlyTheJdk() { classes() .that(resideInAPackage("org.flotilladb.tools.history..").and(DescribedPredicate.not(resideInAPackage("..history.file"))))
                 .should()
-                .onlyDependOnClassesThat(resideInAnyPackage("org.flotilladb.testkit.history..", "java..", ""))
+                .onlyDependOnClassesThat(resideInAnyPackage("org.flotilladb.tools.history..", "java..", ""))
                 .check(ALL);
     }
 
@@ -219,7 +216,7 @@ class ModuleDependencyTest {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
                         "org.flotilladb.server.cli..",
-                        TESTKIT,
+                        TOOLS,
                         "picocli..",
                         "org.jline..",
                         "de.siegmar.fastcsv..",
@@ -239,15 +236,12 @@ class ModuleDependencyTest {
         for (String module : List.of(
                 "raft",
                 "proto",
-                "files",
+                "base",
                 "region",
-                "testkit",
+                "tools",
                 "engine",
                 "driver",
-                "server",
-                "console",
-                "cli",
-                "bundle",
+                "server", "integrations/console", "cli", "packaging/bundle",
                 "integrations/junit",
                 "integrations/testcontainers",
                 "sql-tests")) {
@@ -274,14 +268,14 @@ class ModuleDependencyTest {
         return Stream.of(
                 new Module("raft", List.of(RAFT), List.of()),
                 new Module("proto", List.of(PROTO), List.of(PROTOBUF, "io.netty..", SLF4J)),
-                new Module("files", List.of(FILES), List.of()),
-                new Module("region", List.of(REGION), List.of(FILES, RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
-                new Module("testkit", List.of(TESTKIT), List.of(RAFT, PROTO, PROTOBUF, REGION)),
-                new Module("engine", List.of(ENGINE), List.of(FILES, "org.h2..", SLF4J)),
+                new Module("base", List.of(BASE), List.of()),
+                new Module("region", List.of(REGION), List.of(BASE, RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
+                new Module("tools", List.of(TOOLS), List.of(BASE, RAFT, PROTO, PROTOBUF, REGION, "com.fasterxml.jackson.core..", "org.HdrHistogram..", "com.sun.management..")),
+                new Module("engine", List.of(ENGINE), List.of(BASE, "org.h2..", SLF4J)),
                 new Module(
                         "driver",
                         List.of("org.flotilladb", "org.flotilladb.driver.."),
-                        List.of(ENGINE, REGION, PROTO, PROTOBUF, "org.h2..", SLF4J)),
+                        List.of(BASE, ENGINE, REGION, PROTO, PROTOBUF, "org.h2..", SLF4J)),
                 new Module(
                         "integrations",
                         INTEGRATIONS,
@@ -300,7 +294,7 @@ class ModuleDependencyTest {
                         "server",
                         List.of(SERVER),
                         List.of(
-                                FILES,
+                                BASE,
                                 "org.flotilladb.driver..",
                                 ENGINE,
                                 REGION,
@@ -327,12 +321,12 @@ class ModuleDependencyTest {
                         List.of(CLI),
                         List.of(
                                 CONSOLE,
-                                FILES,
+                                BASE,
                                 SERVER,
                                 "org.flotilladb.driver..",
                                 ENGINE,
                                 REGION,
-                                TESTKIT,
+                                TOOLS,
                                 PROTO,
                                 PROTOBUF,
                                 SLF4J,
@@ -341,9 +335,7 @@ class ModuleDependencyTest {
                                 "org.jline..",
                                 "de.siegmar.fastcsv..",
                                 "com.fasterxml.jackson.core..",
-                                "org.HdrHistogram..",
-                                "org.bouncycastle..",
-                                "com.sun.management..")));
+                                "org.bouncycastle..", "com.sun.management..")));
     }
 
     private static DescribedPredicate<JavaClass> in(List<String> packages) {

@@ -32,7 +32,7 @@ class StructureTest {
     private static final Pattern WORDS = Pattern.compile("[A-Z][A-Z0-9]*[a-z0-9]*");
 
     @ParameterizedTest
-    @ValueSource(strings = {"raft", "testkit", "proto", "region", "engine", "driver", "server"})
+    @ValueSource(strings = {"raft", "tools", "proto", "region", "engine", "driver", "server"})
     void packagesOfAModuleHaveNoCycles(String module) {
         slices().assignedFrom(new PackagesOf("org.flotilladb." + module))
                 .should()

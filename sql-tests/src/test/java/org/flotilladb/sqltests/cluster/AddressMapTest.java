@@ -11,7 +11,7 @@ import java.sql.SQLException;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;

@@ -29,7 +29,7 @@ import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.NodeTiming;
-import org.flotilladb.testkit.simulation.check.FieldVersions;
+import org.flotilladb.tools.simulation.check.FieldVersions;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

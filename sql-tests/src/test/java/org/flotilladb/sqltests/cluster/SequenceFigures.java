@@ -11,7 +11,7 @@ import java.sql.Statement;
 import java.util.Arrays;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

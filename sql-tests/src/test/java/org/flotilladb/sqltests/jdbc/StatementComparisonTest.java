@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.sqltests.SqlPlace;
 import org.flotilladb.sqltests.jdbc.GeneratedStatements.Dimension;
-import org.flotilladb.testkit.network.ReservedPorts;
+import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

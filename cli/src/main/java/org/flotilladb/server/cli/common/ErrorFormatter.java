@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.common;
 
+import org.flotilladb.tools.bench.BenchmarkException;
 import java.io.FileNotFoundException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -19,7 +20,7 @@ public final class ErrorFormatter {
     private ErrorFormatter() {}
 
     public static String of(Throwable failure) {
-        if (failure instanceof CliException) {
+        if (failure instanceof CliException || failure instanceof BenchmarkException) {
             return oneLine(String.valueOf(failure.getMessage()));
         }
         if (failure instanceof SQLException sql) {

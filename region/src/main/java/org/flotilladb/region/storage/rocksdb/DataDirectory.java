@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.flotilladb.files.LocalFiles;
+import org.flotilladb.base.LocalFiles;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.flotilladb.files.LocalFiles;
+import org.flotilladb.base.LocalFiles;
 import org.flotilladb.server.cli.shell.text.ShellToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.reader.impl.history.DefaultHistory;

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.flotilladb.files.LocalFiles;
+import org.flotilladb.base.LocalFiles;
 
 /**
  * The temporary file of a running backup. It receives its final name when it is complete, so a killed process leaves no file that looks

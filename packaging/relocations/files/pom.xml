@@ -1,0 +1,17 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>org.flotilladb</groupId>
+    <artifactId>flotilla-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../../pom.xml</relativePath>
+  </parent>
+  <artifactId>flotilla-files</artifactId>
+  <packaging>pom</packaging>
+  <name>Flotilla :: files</name>
+  <description>Leads builds that depend on this artifact to flotilla-base, which has its class.</description>
+
+  <distributionManagement><relocation><artifactId>flotilla-base</artifactId></relocation></distributionManagement>
+</project>

@@ -1,2 +1,0 @@
-/** The checkers of the special workloads. Each one checks a single guarantee, without a dependency graph. */
-package org.flotilladb.testkit.history.check;

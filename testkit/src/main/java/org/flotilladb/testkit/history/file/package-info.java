@@ -1,2 +1,0 @@
-/** Histories as files of JSON lines. A workload writes them while it runs, and a checker reads them later. */
-package org.flotilladb.testkit.history.file;

@@ -1,2 +1,0 @@
-/** Invariants that hold in each run of the simulator. */
-package org.flotilladb.testkit.simulation.check;

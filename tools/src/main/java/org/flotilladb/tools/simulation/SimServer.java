@@ -1,0 +1,409 @@
+package org.flotilladb.tools.simulation;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.JoinRequest;
+import org.flotilladb.proto.Region;
+import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.runtime.LocalReads.Read;
+import org.flotilladb.region.runtime.NewestRows;
+import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.blocks.BlockMemory;
+import org.flotilladb.region.store.blocks.BlockSettings;
+import org.flotilladb.region.store.common.ClusterRecord;
+import org.flotilladb.region.store.common.CommitSettings;
+import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.tools.simulation.check.BlockComparison;
+import org.flotilladb.tools.simulation.check.ClusterInvariants;
+import org.flotilladb.tools.simulation.check.WorkloadKeys;
+import org.flotilladb.tools.simulation.runtime.SimCrash;
+import org.flotilladb.tools.simulation.runtime.SimKvStore;
+import org.flotilladb.tools.simulation.runtime.SimLogStore;
+import org.flotilladb.tools.simulation.runtime.SimNode;
+import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+
+/** A simulated node. Its disks persist, and each incarnation has a new process with a Store. */
+final class SimServer {
+    private static final long RESTART_AFTER_NS = 200_000_000L;
+    /** A low limit, so that the free space is checked before each write. */
+    private static final long RESERVE_BYTES = 2;
+
+    private final SimWorld world;
+    private final boolean isScripted;
+    private final int id;
+    private final String address;
+    private final SimLogStore logs;
+    private final SimKvStore data;
+    private final RandomSource random;
+    private SimNode node;
+    private Store store;
+    private SimulationFailure blocksFailure;
+    /** Whether the node is an initial member. Otherwise it joins the cluster. */
+    private final boolean initialMember;
+    /** The highest cluster version that the first incarnation knows. The next one is upgraded. */
+    private final int firstVersion;
+
+    private ClusterInvariants.Seen seen;
+    private int incarnations;
+    /** The last Store whose merges were counted. */
+    private Store counted;
+
+    private long usableBytes = Long.MAX_VALUE;
+    private boolean checksCounted;
+    private long identity;
+    private final TreeSet<Long> quarantined = new TreeSet<>();
+    private long splitsCounted;
+    private long removedCounted;
+    private long rangesCounted;
+    private long leaderReadsCounted;
+    private long replicaReadsCounted;
+    private long severalRegionsCounted;
+    private long closedReadsCounted;
+
+    SimServer(
+            SimWorld world,
+            int id,
+            String address,
+            boolean initialMember,
+            SimulationSettings simulation,
+            RandomSource random) {
+        Supplier<KvStore> memory = simulation.memory();
+        this.isScripted = simulation.isScripted();
+        this.initialMember = initialMember;
+        this.world = world;
+        this.id = id;
+        this.address = address;
+        this.random = random;
+        RandomSource release = random.fork("release");
+        boolean beginsOld = initialMember && release.nextInt(16) == 0;
+        this.firstVersion = beginsOld ? release.nextInt(ClusterVersion.HIGHEST) : ClusterVersion.HIGHEST;
+        this.logs = new SimLogStore(world.faults());
+        this.data = new SimKvStore(memory, world.faults());
+        logs.observer(world.invariants().observer(id));
+        data.onDamageMet((family, key) -> {
+            world.faults().add("damaged row found");
+            if (store != null) {
+                world.damage().met(id, store.peers(), key);
+            }
+        });
+    }
+
+    int id() {
+        return id;
+    }
+
+    String address() {
+        return address;
+    }
+
+    SimNode node() {
+        return node;
+    }
+
+    Store store() {
+        return store;
+    }
+
+    SimLogStore logs() {
+        return logs;
+    }
+
+    SimKvStore data() {
+        return data;
+    }
+
+    /** The identity of the Store, or 0 if it has none yet. */
+    long storeId() {
+        return identity;
+    }
+
+    boolean up() {
+        return node != null && !node.dead();
+    }
+
+    /** Sets whether the disks are full. Then they have either half of the reserve or no free space. */
+    void full(boolean now, boolean nothingLeft) {
+        usableBytes = !now ? Long.MAX_VALUE : nothingLeft ? 0 : RESERVE_BYTES / 2;
+    }
+
+    /** Starts an incarnation. */
+    void start(FailPoints failPoints) {
+        incarnations++;
+        RandomSource life = random.fork("life " + incarnations);
+        node = world.newProcess(address, life);
+        seen = new ClusterInvariants.Seen();
+        node.onPowerLoss(this::powerLost);
+        if (initialMember || ClusterRecord.read(data) != null) {
+            open(life, failPoints);
+        } else {
+            store = null;
+            SimNode mine = node;
+            SimJoinRequest joining = new SimJoinRequest(
+                    node,
+                    world.network().transport(address, node),
+                    world.addresses(),
+                    JoinRequest.newBuilder().setAddress(address).setToken(id),
+                    joined -> {
+                        ClusterRecord.join(data, joined);
+                        world.faults().add("Store joined");
+                        if (mine == node && !mine.dead()) {
+                            open(life, failPoints);
+                        }
+                    });
+            node.run(joining::ask);
+        }
+    }
+
+    private StoreSettings settings(FailPoints failPoints) {
+        List<String> all = new ArrayList<>(world.addresses());
+        if (!initialMember) {
+            all.add(0, address);
+        }
+        return StoreSettings.of(initialMember ? id : 0, all, world.groupSettings(), world.callerRuns())
+                .withLogs(world.logs())
+                .withMembers(world.memberSettings())
+                .withChecks(world.checkSettings())
+                .withSplits(world.splitSettings())
+                .withPlacement(world.placementSettings())
+                .withDisk(() -> usableBytes, RESERVE_BYTES)
+                .withBlocks(blocks())
+                .withHighestVersion(incarnations == 1 ? firstVersion : ClusterVersion.HIGHEST)
+                .withFailPoints(failPoints);
+    }
+
+    /** Small blocks, so that they are split and merged. On every second node they are also evicted often. */
+    private BlockSettings blocks() {
+        BlockMemory heap = new BlockMemory(id % 2 == 0 ? 12 << 10 : 256 << 10);
+        return new BlockSettings(heap, 4, 512, new BlockComparison(this::blocksDiffer));
+    }
+
+    /** A Store answers a request that throws an exception with an error, so the failure is thrown after the task. */
+    private void blocksDiffer(String how) {
+        blocksFailure = blocksFailure == null ? new SimulationFailure("node " + id + ": " + how) : blocksFailure;
+    }
+
+    private void open(RandomSource life, FailPoints failPoints) {
+        CommitSettings commits = isScripted ? CommitSettings.IN_LOOP : SimSyncThreads.draw(node, life.fork("syncs"));
+        Store opened;
+        try {
+            opened = new Store(
+                    settings(failPoints).withCommits(commits),
+                    node,
+                    node,
+                    life.fork("store"),
+                    world.network().transport(address, node),
+                    logs,
+                    data,
+                    known -> identify(known.getStoreId()),
+                    this::stopped);
+        } catch (SimCrash crash) {
+            powerLost();
+            return;
+        } catch (StorageException e) {
+            throw new SimulationFailure("the Store of node " + id + " cannot be opened: " + e, e);
+        }
+        store = opened;
+        checksCounted = false;
+        removedCounted = 0;
+        rangesCounted = 0;
+        leaderReadsCounted = 0;
+        replicaReadsCounted = 0;
+        severalRegionsCounted = 0;
+        closedReadsCounted = 0;
+        world.network().register(address, node, opened);
+        SimNode mine = node;
+        node.afterEachTask(() -> {
+            if (blocksFailure != null) {
+                throw blocksFailure;
+            }
+            if (mine == node && opened.failure() == null) {
+                List<PeerView> peers = opened.peers();
+                world.invariants().look(id, opened.storeId() != 0, peers, logs, seen);
+                world.damage().look(id, opened.corruptRegions(), peers);
+                countQuarantined(opened.corruptRegions());
+                world.placementRecords().look(id, opened);
+            }
+        });
+        node.run(opened::start);
+    }
+
+    private void countQuarantined(List<Region> now) {
+        for (Region region : now) {
+            if (quarantined.add(region.getId())) {
+                world.faults().add("replica quarantined");
+            }
+        }
+        quarantined.retainAll(now.stream().map(Region::getId).toList());
+    }
+
+    private void identify(long storeId) {
+        if (identity != 0 && identity != storeId) {
+            throw new SimulationFailure(
+                    "node " + id + " was Store " + identity + " and now receives the identity " + storeId);
+        }
+        identity = storeId;
+    }
+
+    /** Called when the Store stops after an error, which ends the process. */
+    private void stopped(RuntimeException cause) {
+        if (cause instanceof StorageException lost && lost.kind() == StorageException.Kind.DAMAGED_ROWS) {
+            // The other replicas need this one, so an administrator restores the directory.
+            world.faults().add("Store stopped by a damaged row");
+            repairRows();
+            crash();
+            restartLater(RESTART_AFTER_NS);
+            return;
+        }
+        if (!(cause instanceof StorageException failed) || failed.kind() != StorageException.Kind.IO) {
+            throw new SimulationFailure("the Store of node " + id + " has stopped: " + cause, cause);
+        }
+        crash();
+        restartLater(RESTART_AFTER_NS);
+    }
+
+    /** Whether the node has a quarantined replica. */
+    boolean hasQuarantined() {
+        return !quarantined.isEmpty();
+    }
+
+    /**
+     * Reads the newest version of a key. The receiver is called only if the replica on this node can serve the read
+     * immediately.
+     *
+     * @param receiver receives whether the key exists
+     */
+    void readNewest(String key, Consumer<Boolean> receiver) {
+        if (!up() || store == null || world.time().nowNs() < node.pausedUntilNs()) {
+            return;
+        }
+        try (NewestRows rows = store.newest(WorkloadKeys.bytes(key), false)) {
+            Read read = rows.get(WorkloadKeys.bytes(key));
+            if (read != Read.NOT_SERVED) {
+                receiver.accept(read.value() != null);
+            }
+        } catch (StorageException e) {
+            // The row is damaged, and the Store has detected it.
+            world.faults().add("damaged row read");
+        }
+    }
+
+    /** Restores all damaged rows. */
+    void repairRows() {
+        data.damaged().clear();
+    }
+
+    private void powerLost() {
+        crash();
+        restartLater(RESTART_AFTER_NS);
+    }
+
+    /** Adds the counters of this incarnation to the report: automatic splits, removed versions and reads. */
+    void countSplits() {
+        long removed = store == null ? 0 : store.counters().oldVersionsRemoved();
+        world.faults().add("version garbage collected", removed - removedCounted);
+        removedCounted = removed;
+        long ranges = store == null ? 0 : store.counters().droppedRangesRemoved();
+        world.faults().add("dropped range removed", ranges - rangesCounted);
+        rangesCounted = ranges;
+        long atLeaders = store == null ? 0 : store.counters().newestReadsAtLeaders();
+        world.faults().add("newest versions read at a leader", atLeaders - leaderReadsCounted);
+        leaderReadsCounted = atLeaders;
+        long atReplicas = store == null ? 0 : store.counters().newestReadsAtReplicas();
+        world.faults().add("newest versions read under a replica lease", atReplicas - replicaReadsCounted);
+        replicaReadsCounted = atReplicas;
+        long ofSeveral = store == null ? 0 : store.counters().newestReadsOfSeveralRegions();
+        world.faults().add("newest versions read in several Regions", ofSeveral - severalRegionsCounted);
+        severalRegionsCounted = ofSeveral;
+        long closed = store == null ? 0 : store.counters().closedReads();
+        world.faults().add("closed timestamp read at a replica", closed - closedReadsCounted);
+        closedReadsCounted = closed;
+        long splits = store == null ? 0 : store.counters().splitsByThemselves();
+        for (; splitsCounted < splits; splitsCounted++) {
+            world.faults().add("Region split automatically");
+        }
+    }
+
+    /** Ends this incarnation. Data that was not synced may be lost. */
+    void crash() {
+        countHibernations();
+        world.faults().add("hibernated leader crashed", hibernatedLeaders());
+        node.crash();
+        countChecks();
+        world.network().unregister(address);
+        logs.crash(random);
+        data.crash(random);
+        countSplits();
+        world.faults().add("node crashed");
+        countMerges();
+        world.embeddedDied(this);
+    }
+
+    /** Adds the merges of an ended incarnation to the report, or those of the last one at the end of the run. */
+    void countMerges() {
+        if (store == null || store == counted) {
+            return;
+        }
+        counted = store;
+        world.faults().add("merge prepared", store.counters().mergesPrepared());
+        world.faults().add("merge committed", store.counters().merges());
+        world.faults().add("merge rolled back", store.counters().mergesRolledBack());
+        world.faults().add("merge refused", store.counters().mergesRefused());
+        world.faults().add("merge skipped by a snapshot", store.counters().mergesPassedBySnapshots());
+        world.faults().add("merged Regions forgotten", store.counters().mergedForgottenTimes());
+    }
+
+    /** Adds the replica checks of this incarnation to the report, once. */
+    void countChecks() {
+        if (store != null && !checksCounted) {
+            checksCounted = true;
+            world.faults().add("check: replicas equal", store.counters().checksEqual());
+            world.faults().add("check: unfinished", store.counters().checksUnfinished());
+        }
+    }
+
+    /** Adds the hibernations of this incarnation to the report. */
+    void countHibernations() {
+        if (store != null) {
+            world.faults().add("peer hibernated", store.counters().peersRested());
+            world.faults().add("hibernated peer woken", store.counters().peersWoken());
+        }
+    }
+
+    private long hibernatedLeaders() {
+        return store != null
+                ? peers().stream().filter(peer -> peer.leads() && peer.rests()).count()
+                : 0;
+    }
+
+    void restartLater(long afterNs) {
+        world.restart(this, afterNs);
+    }
+
+    /** Compares the replicas with those of the other nodes. */
+    void compare() {
+        // A Store that was just opened has not loaded its peers yet.
+        if (up() && store != null && store.failure() == null && store.storeId() != 0) {
+            if (store.counters().failedRequests() > 0) {
+                throw new SimulationFailure("a request to node " + id + " failed with an unexpected exception");
+            }
+            world.invariants().compare(id, store.peers(), store.corruptRegions(), data.written());
+        }
+    }
+
+    List<PeerView> peers() {
+        return store == null ? List.of() : store.peers();
+    }
+
+    /** Whether the node has a Store. It has none until it has joined the cluster. */
+    boolean hasStore() {
+        return store != null;
+    }
+}

@@ -1,0 +1,142 @@
+package org.flotilladb.tools.simulation.workload;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.flotilladb.region.client.Transaction;
+import org.flotilladb.region.client.TransactionClient;
+import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.runtime.Scheduler.Cancellable;
+import org.flotilladb.tools.simulation.check.WorkloadKeys;
+import org.flotilladb.tools.simulation.runtime.SimNode;
+
+/**
+ * A session that takes one lock of FOR UPDATE, and counts in other transactions while it has it, as a migration tool does. Each
+ * client writes only its own cell, and the count is the highest cell. So nothing but the lock keeps two clients from committing
+ * the same number.
+ */
+public final class MutexSession {
+    private static final long LOCK_WAIT_MS = 5000;
+    private static final long MS = 1_000_000L;
+    private static final byte[] MUTEX = WorkloadKeys.bytes(WorkloadKeys.branch(WorkloadKeys.BRANCHES - 2) + "km");
+    private static final String CELLS = WorkloadKeys.branch(1) + "kc";
+
+    private final TransactionClient client;
+    private final SimNode node;
+    private final RandomSource random;
+    private final MutexOracle judge;
+    private final List<byte[]> cells;
+    private final byte[] ownCell;
+    private Cancellable timer = () -> {};
+    private boolean stopped;
+    private boolean busy;
+
+    /** @param names of all clients */
+    public MutexSession(
+            TransactionClient client,
+            SimNode node,
+            RandomSource random,
+            MutexOracle judge,
+            String name,
+            List<String> names) {
+        this.client = client;
+        this.node = node;
+        this.random = random;
+        this.judge = judge;
+        this.cells =
+                names.stream().map(each -> WorkloadKeys.bytes(CELLS + each)).toList();
+        this.ownCell = WorkloadKeys.bytes(CELLS + name);
+    }
+
+    public void start() {
+        stopped = false;
+        timer.cancel();
+        pause();
+    }
+
+    public void stop() {
+        stopped = true;
+    }
+
+    public boolean busy() {
+        return busy && !node.dead();
+    }
+
+    private void pause() {
+        timer = node.schedule((20 + random.nextInt(600)) * MS, () -> {
+            if (stopped) {
+                return;
+            }
+            busy = true;
+            Transaction mutex = begin();
+            var unused = mutex.lockForUpdate(MUTEX, LOCK_WAIT_MS, this)
+                    // Locks protect nothing else before all nodes are upgraded.
+                    .thenCompose(value -> mutex.guardLocks() == 0 ? think() : hold(mutex))
+                    .thenCompose(done -> random.nextInt(2) == 0 ? commit(mutex) : think())
+                    .whenComplete((done, failure) -> {
+                        if (!node.dead()) {
+                            mutex.rollback();
+                            busy = false;
+                            pause();
+                        }
+                    });
+        });
+    }
+
+    private Transaction begin() {
+        Transaction transaction = client.begin(true);
+        transaction.join(client.guards());
+        return transaction;
+    }
+
+    private CompletableFuture<Void> commit(Transaction transaction) {
+        return transaction.commit(LOCK_WAIT_MS, this);
+    }
+
+    private CompletableFuture<Void> hold(Transaction mutex) {
+        judge.locked(mutex);
+        CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
+        for (int left = 1 + random.nextInt(3); left > 0; left--) {
+            work = work.thenCompose(done -> read(random.nextInt(3) > 0))
+                    .thenCompose(count -> think().thenCompose(done -> write(count + 1)));
+        }
+        return work;
+    }
+
+    /** A read without a timestamp leaves no trace that a late commit would meet. */
+    private CompletableFuture<Long> read(boolean triesNewest) {
+        Transaction reader = client.begin(true);
+        boolean isNewest = triesNewest
+                && (reader.newest().beginRemotely(ownCell) || reader.newest().begin(ownCell, false, null) == null);
+        return reader.getAll(cells)
+                .whenComplete((values, failure) -> reader.rollback())
+                .thenApply(values -> values.stream()
+                        .filter(Objects::nonNull)
+                        .mapToLong(value -> Long.parseLong(WorkloadKeys.text(value)))
+                        .max()
+                        .orElse(0))
+                .exceptionallyCompose(failure -> isNewest ? read(false) : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> write(long number) {
+        Transaction writer = begin();
+        writer.put(ownCell, WorkloadKeys.bytes(String.valueOf(number)));
+        writer.put(judge.row(number), new byte[1]);
+        if (random.nextInt(3) == 0) {
+            // It needs two phases.
+            writer.lockShared(WorkloadKeys.bytes(WorkloadKeys.branch(WorkloadKeys.BRANCHES - 1) + "ks"));
+        }
+        return commit(writer).whenComplete((done, failure) -> {
+            if (!node.dead()) {
+                judge.ended(failure == null ? null : ClientException.of(failure));
+            }
+        });
+    }
+
+    private CompletableFuture<Void> think() {
+        CompletableFuture<Void> thought = new CompletableFuture<>();
+        node.schedule(random.nextInt(random.nextInt(4) == 0 ? 400 : 60) * MS, () -> thought.complete(null));
+        return thought;
+    }
+}

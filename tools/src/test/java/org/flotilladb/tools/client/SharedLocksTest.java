@@ -1,0 +1,55 @@
+package org.flotilladb.tools.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.concurrent.CompletionException;
+import org.flotilladb.proto.Busy;
+import org.flotilladb.proto.RegionError;
+import org.flotilladb.region.client.Transaction;
+import org.flotilladb.region.client.TransactionClient;
+import org.flotilladb.region.client.common.ClientException;
+import org.junit.jupiter.api.Test;
+
+/** Shared locks of several transactions, which may be released in another order than that of the commits. */
+class SharedLocksTest {
+    private static final byte[] PARENT = VirtualStore.bytes("a");
+
+    private final VirtualStore cluster = new VirtualStore();
+    private final TransactionClient client = cluster.client();
+
+    @Test
+    void deleteConflictsWithNewerSharedLockAfterLateRelease() {
+        Transaction older = child("older");
+        Transaction newer = child("newer");
+        long delayed = older.startTs();
+        RegionError later = RegionError.newBuilder()
+                .setBusy(Busy.newBuilder().setReason("delayed by the test"))
+                .build();
+        cluster.refusal = request -> request.hasCommit()
+                        && request.getCommit().getStartTs() == delayed
+                        && !request.getCommit().getWithPrimary()
+                ? later
+                : null;
+        cluster.done(older.commit());
+        Transaction parent = client.begin(false);
+        cluster.done(parent.readTs());
+        cluster.done(newer.commit());
+        cluster.run(100);
+        cluster.refusal = request -> null;
+        cluster.run(2000);
+        parent.delete(PARENT);
+        CompletionException refused =
+                assertThrows(CompletionException.class, () -> cluster.done(parent.commit()), "a child row exists");
+        assertEquals(ClientException.Kind.CONFLICT, ((ClientException) refused.getCause()).kind());
+    }
+
+    private Transaction child(String row) {
+        Transaction child = client.begin(false);
+        cluster.done(child.readTs());
+        child.lockShared(PARENT);
+        // The primary, in the other Region.
+        child.put(VirtualStore.bytes("z" + row), VirtualStore.bytes(row));
+        return child;
+    }
+}
