@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -98,7 +99,7 @@ final class RequestDispatcher {
 
     /** @param isConnected whether the connection of the sender is still open */
     void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
-        counters.requested();
+        counters.count(StoreCounter.REQUESTS);
         switch (request.getBodyCase()) {
             case REGION_REQUEST ->
                 region(
@@ -249,7 +250,7 @@ final class RequestDispatcher {
                 throw e;
             } catch (RuntimeException e) {
                 LOG.error("Processing a request to the Placement Driver failed", e);
-                counters.requestFailed();
+                counters.count(StoreCounter.FAILED_REQUESTS);
                 answer.accept(notReady("processing the request failed: " + e));
             }
         });

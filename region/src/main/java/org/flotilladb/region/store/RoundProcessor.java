@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -191,7 +192,7 @@ final class RoundProcessor {
             } else {
                 syncer.write(batch);
             }
-            resources.counters().round();
+            resources.counters().count(StoreCounter.ROUNDS);
         }
         syncer.start(applies);
         ApplyBatch effects = new ApplyBatch(resources.data());

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.RaftBatch;
 import org.flotilladb.region.store.common.StoreCounters;
@@ -27,7 +28,8 @@ final class SenderCheck {
         if (senderStoreId == 0 || namesOnly(batch, senderStoreId)) {
             return true;
         }
-        long soFar = counters.messageInAnotherName();
+        counters.count(StoreCounter.MESSAGES_IN_ANOTHER_NAME);
+long soFar = counters.get(StoreCounter.MESSAGES_IN_ANOTHER_NAME);
         if (Long.bitCount(soFar) == 1) {
             // Logs powers of two only, so that many such messages do not fill the log.
             LOG.warn(

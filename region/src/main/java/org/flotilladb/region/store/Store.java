@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -314,7 +315,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     private void describe(String address, RaftBatch.Builder batch, long life) {
-        counters.messageSent();
+        counters.count(StoreCounter.MESSAGES_SENT);
         setBacks.describe(
                 address, batch.setLife(life).setDiskFull(regions.disk().isFull()));
     }
@@ -355,7 +356,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
 
     @Override
     public void execute(RegionRequest request, Consumer<RegionResponse> answer) {
-        counters.requested();
+        counters.count(StoreCounter.REQUESTS);
         requests.region(request, answer);
     }
 

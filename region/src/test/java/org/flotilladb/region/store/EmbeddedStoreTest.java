@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -653,7 +654,7 @@ class EmbeddedStoreTest {
             List<String> found = scan(db.client.begin(false), "k", "l", false);
             assertEquals(rows, found.size());
             assertTrue(found.get(rows - 1).startsWith("k02999="), found.get(rows - 1));
-            assertTrue(db.store.counters().splitsByThemselves() > 0);
+            assertTrue(db.store.counters().get(StoreCounter.AUTOMATIC_SPLITS) > 0);
             assertTrue(db.store.regionsAndLeaders()[0] <= 12, db.store.regionsAndLeaders()[0] + " Regions");
         }
     }

@@ -1,5 +1,7 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.region.store.common.StoreCounter;
+import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.base.JitCompilers;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
@@ -14,7 +16,8 @@ public final class ProcessStatus {
 
     public static NodeStatusResponse of(Store store) {
         long[] regions = store.regionsAndLeaders();
-        long cpuMs = 0;
+        StoreCounters counters = store.counters();
+long cpuMs = 0;
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             cpuMs = system.getProcessCpuTime() / 1_000_000L;
         }
@@ -28,29 +31,29 @@ public final class ProcessStatus {
                 .setLeaders(regions[1])
                 .setLogSyncs(store.logSyncs())
                 .setLogSyncUs(store.logSyncNs() / 1000)
-                .setOnePhaseCommits(store.counters().onePhaseCommits())
-                .setTwoPhaseCommits(store.counters().twoPhaseCommits())
-                .setLogEntries(store.counters().proposals())
-                .setMessagesSent(store.counters().messagesSent())
-                .setRequests(store.counters().requests())
-                .setOldVersionsRemoved(store.counters().oldVersionsRemoved())
-                .setDroppedRangesRemoved(store.counters().droppedRangesRemoved())
-                .setNewestReadsAtLeaders(store.counters().newestReadsAtLeaders())
-                .setNewestReadsAtReplicas(store.counters().newestReadsAtReplicas())
-                .setNewestReadsOfSeveralRegions(store.counters().newestReadsOfSeveralRegions())
-                .setStaleReads(store.counters().staleReads())
-                .setClosedReads(store.counters().closedReads())
-                .setTimestampReads(store.counters().timestampReads())
-                .putAllRemoteQueries(store.counters().remoteQueries())
-                .setLeaseHolderWaitMs(store.counters().leaseHolderWaitMs())
-                .setTransactionsWaiting(store.counters().waiting())
+                .setOnePhaseCommits(counters.get(StoreCounter.ONE_PHASE_COMMITS))
+                .setTwoPhaseCommits(counters.get(StoreCounter.TWO_PHASE_COMMITS))
+                .setLogEntries(counters.get(StoreCounter.PROPOSALS))
+                .setMessagesSent(counters.get(StoreCounter.MESSAGES_SENT))
+                .setRequests(counters.get(StoreCounter.REQUESTS))
+                .setOldVersionsRemoved(counters.get(StoreCounter.OLD_VERSIONS_REMOVED))
+                .setDroppedRangesRemoved(counters.get(StoreCounter.DROPPED_RANGES_REMOVED))
+                .setNewestReadsAtLeaders(counters.get(StoreCounter.NEWEST_READS_AT_LEADERS))
+                .setNewestReadsAtReplicas(counters.get(StoreCounter.NEWEST_READS_AT_REPLICAS))
+                .setNewestReadsOfSeveralRegions(counters.get(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS))
+                .setStaleReads(counters.get(StoreCounter.STALE_READS))
+                .setClosedReads(counters.get(StoreCounter.CLOSED_READS))
+                .setTimestampReads(counters.get(StoreCounter.TIMESTAMP_READS))
+                .putAllRemoteQueries(counters.remoteQueries())
+                .setLeaseHolderWaitMs(counters.get(StoreCounter.LEASE_HOLDER_WAIT_NS) / 1_000_000L)
+                .setTransactionsWaiting(counters.get(StoreCounter.WAITING))
                 .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())
                 .setRowBlocksBytes(store.blockBytes())
                 .putAllCounters(FlotillaMetric.ofProcess())
                 .putCounters("heap_max_bytes", runtime.maxMemory())
-                .putCounters("lock_waits", store.counters().lockWaits())
-                .putCounters("deadlocks", store.counters().deadlocks())
-                .putCounters("replication_lag_entries", store.counters().lagEntries())
+                .putCounters("lock_waits", counters.get(StoreCounter.LOCK_WAITS))
+                .putCounters("deadlocks", counters.get(StoreCounter.DEADLOCKS))
+                .putCounters("replication_lag_entries", counters.get(StoreCounter.LAG_ENTRIES))
                 .setVersion(DriverVersion.VERSION)
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -293,13 +294,13 @@ class ServerNodeTest {
             try (NettyTransport transport = new NettyTransport(threads, seven, () -> {})) {
                 long sent = 0;
                 // Messages have no response, and messages before the connection exists may be lost.
-                while (node.counters().messagesInAnotherName() == 0) {
+                while (node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) == 0) {
                     transport.send(at, heartbeat(7));
                     transport.send(at, heartbeat(8));
                     sent++;
                     LockSupport.parkNanos(20_000_000);
                 }
-                assertTrue(node.counters().messagesInAnotherName() <= sent, "its own name is its own");
+                assertTrue(node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) <= sent, "its own name is its own");
             }
         }
     }

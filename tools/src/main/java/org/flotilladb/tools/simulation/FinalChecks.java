@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -98,7 +99,7 @@ final class FinalChecks {
                 "no ended transaction waits for a lock",
                 CALM_LIMIT_MS,
                 () -> servers.stream()
-                        .allMatch(server -> server.store().counters().waiting() == 0));
+                        .allMatch(server -> server.store().counters().get(StoreCounter.WAITING) == 0));
         if (tables != null) {
             awaitDropped();
         }

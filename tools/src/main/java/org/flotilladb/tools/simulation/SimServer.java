@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -307,25 +308,25 @@ final class SimServer {
 
     /** Adds the counters of this incarnation to the report: automatic splits, removed versions and reads. */
     void countSplits() {
-        long removed = store == null ? 0 : store.counters().oldVersionsRemoved();
+        long removed = store == null ? 0 : store.counters().get(StoreCounter.OLD_VERSIONS_REMOVED);
         world.faults().add("version garbage collected", removed - removedCounted);
         removedCounted = removed;
-        long ranges = store == null ? 0 : store.counters().droppedRangesRemoved();
+        long ranges = store == null ? 0 : store.counters().get(StoreCounter.DROPPED_RANGES_REMOVED);
         world.faults().add("dropped range removed", ranges - rangesCounted);
         rangesCounted = ranges;
-        long atLeaders = store == null ? 0 : store.counters().newestReadsAtLeaders();
+        long atLeaders = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_AT_LEADERS);
         world.faults().add("newest versions read at a leader", atLeaders - leaderReadsCounted);
         leaderReadsCounted = atLeaders;
-        long atReplicas = store == null ? 0 : store.counters().newestReadsAtReplicas();
+        long atReplicas = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_AT_REPLICAS);
         world.faults().add("newest versions read under a replica lease", atReplicas - replicaReadsCounted);
         replicaReadsCounted = atReplicas;
-        long ofSeveral = store == null ? 0 : store.counters().newestReadsOfSeveralRegions();
+        long ofSeveral = store == null ? 0 : store.counters().get(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS);
         world.faults().add("newest versions read in several Regions", ofSeveral - severalRegionsCounted);
         severalRegionsCounted = ofSeveral;
-        long closed = store == null ? 0 : store.counters().closedReads();
+        long closed = store == null ? 0 : store.counters().get(StoreCounter.CLOSED_READS);
         world.faults().add("closed timestamp read at a replica", closed - closedReadsCounted);
         closedReadsCounted = closed;
-        long splits = store == null ? 0 : store.counters().splitsByThemselves();
+        long splits = store == null ? 0 : store.counters().get(StoreCounter.AUTOMATIC_SPLITS);
         for (; splitsCounted < splits; splitsCounted++) {
             world.faults().add("Region split automatically");
         }
@@ -352,28 +353,28 @@ final class SimServer {
             return;
         }
         counted = store;
-        world.faults().add("merge prepared", store.counters().mergesPrepared());
-        world.faults().add("merge committed", store.counters().merges());
-        world.faults().add("merge rolled back", store.counters().mergesRolledBack());
-        world.faults().add("merge refused", store.counters().mergesRefused());
-        world.faults().add("merge skipped by a snapshot", store.counters().mergesPassedBySnapshots());
-        world.faults().add("merged Regions forgotten", store.counters().mergedForgottenTimes());
+        world.faults().add("merge prepared", store.counters().get(StoreCounter.MERGES_PREPARED));
+        world.faults().add("merge committed", store.counters().get(StoreCounter.MERGES));
+        world.faults().add("merge rolled back", store.counters().get(StoreCounter.MERGES_ROLLED_BACK));
+        world.faults().add("merge refused", store.counters().get(StoreCounter.MERGES_REFUSED));
+        world.faults().add("merge skipped by a snapshot", store.counters().get(StoreCounter.MERGES_PASSED));
+        world.faults().add("merged Regions forgotten", store.counters().get(StoreCounter.MERGED_FORGOTTEN));
     }
 
     /** Adds the replica checks of this incarnation to the report, once. */
     void countChecks() {
         if (store != null && !checksCounted) {
             checksCounted = true;
-            world.faults().add("check: replicas equal", store.counters().checksEqual());
-            world.faults().add("check: unfinished", store.counters().checksUnfinished());
+            world.faults().add("check: replicas equal", store.counters().get(StoreCounter.CHECKS_EQUAL));
+            world.faults().add("check: unfinished", store.counters().get(StoreCounter.CHECKS_UNFINISHED));
         }
     }
 
     /** Adds the hibernations of this incarnation to the report. */
     void countHibernations() {
         if (store != null) {
-            world.faults().add("peer hibernated", store.counters().peersRested());
-            world.faults().add("hibernated peer woken", store.counters().peersWoken());
+            world.faults().add("peer hibernated", store.counters().get(StoreCounter.PEERS_HIBERNATED));
+            world.faults().add("hibernated peer woken", store.counters().get(StoreCounter.PEERS_WOKEN));
         }
     }
 
@@ -391,7 +392,7 @@ final class SimServer {
     void compare() {
         // A Store that was just opened has not loaded its peers yet.
         if (up() && store != null && store.failure() == null && store.storeId() != 0) {
-            if (store.counters().failedRequests() > 0) {
+            if (store.counters().get(StoreCounter.FAILED_REQUESTS) > 0) {
                 throw new SimulationFailure("a request to node " + id + " failed with an unexpected exception");
             }
             world.invariants().compare(id, store.peers(), store.corruptRegions(), data.written());

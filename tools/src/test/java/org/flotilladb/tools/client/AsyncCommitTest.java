@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -148,11 +149,11 @@ class AsyncCommitTest {
     @Test
     void embeddedCommitsNeedOneLogWriteEach() {
         useEmbeddedClient();
-        long rounds = cluster.store.counters().rounds();
+        long rounds = cluster.store.counters().get(StoreCounter.ROUNDS);
         for (int i = 0; i < 10; i++) {
             commitAtOnce("b" + i, "y" + i);
         }
-        assertEquals(10, cluster.store.counters().rounds() - rounds);
+        assertEquals(10, cluster.store.counters().get(StoreCounter.ROUNDS) - rounds);
         cluster.run(100);
         assertEquals(List.of(), cluster.lockedKeys());
     }
@@ -178,10 +179,10 @@ class AsyncCommitTest {
         commitAtOnce("c", "x");
         assertEquals(List.of("PREWRITE", "PREWRITE"), kindsOfRequests());
 
-        long rounds = cluster.store.counters().rounds();
+        long rounds = cluster.store.counters().get(StoreCounter.ROUNDS);
         commitAtOnce("d", "w");
         assertEquals(List.of("COMMIT", "COMMIT", "PREWRITE", "PREWRITE"), kindsOfRequests());
-        assertEquals(1, cluster.store.counters().rounds() - rounds);
+        assertEquals(1, cluster.store.counters().get(StoreCounter.ROUNDS) - rounds);
         cluster.run(10);
         assertEquals(List.of(), cluster.lockedKeys());
     }

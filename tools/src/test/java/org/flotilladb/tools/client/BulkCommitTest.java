@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -140,11 +141,11 @@ class BulkCommitTest {
         cluster.losesResponse = once(BulkCommitTest::isOnePhase);
         Transaction load = load(client);
         load.buffer().own(List.of(bytes("z")));
-        long before = cluster.store.counters().onePhaseCommits();
+        long before = cluster.store.counters().get(StoreCounter.ONE_PHASE_COMMITS);
         cluster.done(load.commit());
         assertEquals(
                 2, cluster.requests.stream().filter(BulkCommitTest::isOnePhase).count());
-        assertEquals(before + 1, cluster.store.counters().onePhaseCommits());
+        assertEquals(before + 1, cluster.store.counters().get(StoreCounter.ONE_PHASE_COMMITS));
     }
 
     @Test
@@ -161,9 +162,9 @@ class BulkCommitTest {
     @Test
     void onlyOverwrittenKeysCauseAScanForOldVersions() {
         cluster.run(30 * MINUTE_MS);
-        long scans = cluster.store.counters().versionScans();
+        long scans = cluster.store.counters().get(StoreCounter.VERSION_SCANS);
         for (int round = 0; round < 2; round++) {
-            assertEquals(scans, cluster.store.counters().versionScans());
+            assertEquals(scans, cluster.store.counters().get(StoreCounter.VERSION_SCANS));
             Transaction load = client.begin(false);
             for (int i = 0; i < KEYS; i++) {
                 load.put(bytes("z" + i), new byte[i]);
@@ -171,7 +172,7 @@ class BulkCommitTest {
             cluster.done(load.commit());
             cluster.run(30 * MINUTE_MS);
         }
-        assertTrue(cluster.store.counters().versionScans() > scans);
+        assertTrue(cluster.store.counters().get(StoreCounter.VERSION_SCANS) > scans);
     }
 
     private Transaction load(TransactionClient from) {

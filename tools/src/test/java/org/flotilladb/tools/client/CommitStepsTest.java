@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
@@ -41,17 +42,17 @@ class CommitStepsTest {
         transaction.put(VirtualStore.bytes(first), VirtualStore.bytes("1"));
         transaction.put(VirtualStore.bytes(second), VirtualStore.bytes("2"));
         StoreCounters counters = cluster.store.counters();
-        long rounds = counters.rounds();
-        long proposals = counters.proposals();
+        long rounds = counters.get(StoreCounter.ROUNDS);
+        long proposals = counters.get(StoreCounter.PROPOSALS);
         long[] atResponse = new long[2];
         cluster.done(transaction.commit().thenRun(() -> {
-            atResponse[0] = counters.rounds() - rounds;
-            atResponse[1] = counters.proposals() - proposals;
+            atResponse[0] = counters.get(StoreCounter.ROUNDS) - rounds;
+            atResponse[1] = counters.get(StoreCounter.PROPOSALS) - proposals;
         }));
         cluster.run(100);
         assertEquals(writesInARow, atResponse[0], "writes of the log in a row");
         assertEquals(entriesBeforeResponse, atResponse[1], "entries before the response");
-        assertEquals(entries, counters.proposals() - proposals, "entries in all");
+        assertEquals(entries, counters.get(StoreCounter.PROPOSALS) - proposals, "entries in all");
     }
 
     @Test
@@ -72,9 +73,9 @@ class CommitStepsTest {
             transaction.lockShared(VirtualStore.bytes("a"));
             transactions.add(transaction);
         }
-        long rounds = cluster.store.counters().rounds();
+        long rounds = cluster.store.counters().get(StoreCounter.ROUNDS);
         transactions.stream().map(Transaction::commit).toList().forEach(cluster::done);
         cluster.run(100);
-        return cluster.store.counters().rounds() - rounds;
+        return cluster.store.counters().get(StoreCounter.ROUNDS) - rounds;
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.placement;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -211,7 +212,7 @@ class RebuiltReplicasTest {
 
     private long equalChecks() {
         return stores.stream()
-                .mapToLong(store -> store.counters().checksEqual())
+                .mapToLong(store -> store.counters().get(StoreCounter.CHECKS_EQUAL))
                 .sum();
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.placement;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -63,7 +64,7 @@ class WitnessTest {
         writeSlowly(10, 300);
         cluster.run(60_000);
         witness.start();
-        cluster.await("a Raft snapshot", () -> witness.store.counters().snapshotsInstalled() > 0);
+        cluster.await("a Raft snapshot", () -> witness.store.counters().get(StoreCounter.SNAPSHOTS_INSTALLED) > 0);
         first.crash();
 
         cluster.write(300, 310);

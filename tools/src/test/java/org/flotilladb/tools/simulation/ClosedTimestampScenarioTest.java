@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -99,7 +100,7 @@ class ClosedTimestampScenarioTest {
         assertEquals(
                 List.of("1", "1"),
                 page.rows().stream().map(row -> WorkloadKeys.text(row.value())).toList());
-        assertTrue(follower.store().counters().closedReads() >= 2);
+        assertTrue(follower.store().counters().get(StoreCounter.CLOSED_READS) >= 2);
     }
 
     @Test

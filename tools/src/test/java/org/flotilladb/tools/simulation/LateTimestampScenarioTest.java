@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +43,7 @@ class LateTimestampScenarioTest extends ReadScenario {
 
     private long requests() {
         return world.servers().stream()
-                .mapToLong(server -> server.store().counters().requests())
+                .mapToLong(server -> server.store().counters().get(StoreCounter.REQUESTS))
                 .sum();
     }
 }

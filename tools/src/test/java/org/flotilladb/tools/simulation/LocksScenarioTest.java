@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -126,7 +127,7 @@ class LocksScenarioTest {
 
     private long waiting() {
         return world.servers().stream()
-                .mapToLong(server -> server.store().counters().waiting())
+                .mapToLong(server -> server.store().counters().get(StoreCounter.WAITING))
                 .sum();
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -151,7 +152,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
             assertEquals(all.subList(2, 5), scan(rows, START, B, true));
             assertNull(rows.obstacle());
         }
-        assertEquals(1, holder.store().counters().newestReadsOfSeveralRegions());
+        assertEquals(1, holder.store().counters().get(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS));
     }
 
     @Test

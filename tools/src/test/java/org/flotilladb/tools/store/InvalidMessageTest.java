@@ -1,5 +1,6 @@
 package org.flotilladb.tools.store;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -293,12 +294,12 @@ class InvalidMessageTest {
         store.onMessage(Envelope.newBuilder().setRaft(inside).build(), another, "");
         store.onMessage(Envelope.newBuilder().setRaft(around).build(), another, "");
         run(1);
-        assertEquals(2, store.counters().messagesInAnotherName());
+        assertEquals(2, store.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME));
         assertEquals(leader.term(), leaderOf(region.getId()).term());
 
         store.onMessage(Envelope.newBuilder().setRaft(inside).build(), named.getStoreId(), "");
         run(2000);
-        assertEquals(2, store.counters().messagesInAnotherName());
+        assertEquals(2, store.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME));
         assertTrue(leaderOf(region.getId()).term() > leader.term(), "a message with the correct sender is processed");
     }
 

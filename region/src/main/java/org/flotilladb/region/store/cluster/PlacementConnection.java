@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.cluster;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -407,7 +408,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
 
     /** Measures the load for the next heartbeat. */
     public void measureLoad(StoreCounters counters) {
-        load = meter.measure(counters.onePhaseCommits() + counters.twoPhaseCommits(), loop.queued());
+        load = meter.measure(counters.get(StoreCounter.ONE_PHASE_COMMITS) + counters.get(StoreCounter.TWO_PHASE_COMMITS), loop.queued());
     }
 
     @Override

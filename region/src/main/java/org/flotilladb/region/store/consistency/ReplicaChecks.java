@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.consistency;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -156,7 +157,11 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
 
     private void conclude(RegionPeer peer, ChecksumVerdict comparison, CheckRegionResponse outcome) {
         long regionId = peer.region().getId();
-        counters.checked(outcome.getVerdict());
+        switch (outcome.getVerdict()) {
+case CHECK_EQUAL, CHECK_SINGLE -> counters.count(StoreCounter.CHECKS_EQUAL);
+case CHECK_INCOMPLETE, CHECK_VOID, UNRECOGNIZED -> counters.count(StoreCounter.CHECKS_UNFINISHED);
+case CHECK_CORRUPT, CHECK_UNDECIDED -> {}
+}
         if (outcome.getVerdict() == CheckVerdict.CHECK_UNDECIDED) {
             LOG.error("{}", outcome.getMessage());
             findingsOf(regionId).differAt = outcome.getIndex();

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -419,6 +420,6 @@ public final class MergeCoordinator implements AdjacentRegions {
     void beforeReplaced(RegionPeer source) {
         source.endAfterMerge();
         forget(source.region().getId());
-        resources.counters().mergePassed();
+        resources.counters().count(StoreCounter.MERGES_PASSED);
     }
 }

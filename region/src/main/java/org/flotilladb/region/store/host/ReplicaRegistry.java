@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -315,7 +316,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         merges.changed(peer);
         health.checks().replaced(region.getId());
         byKey.add(peer);
-        resources.counters().installed();
+        resources.counters().count(StoreCounter.SNAPSHOTS_INSTALLED);
     }
 
     @Override
@@ -508,7 +509,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         shared.lockAuthority().tick();
         resources
                 .counters()
-                .lag(active().stream()
+                .set(StoreCounter.LAG_ENTRIES, active().stream()
                         .mapToLong(peer -> peer.group().lagEntries())
                         .max()
                         .orElse(0));

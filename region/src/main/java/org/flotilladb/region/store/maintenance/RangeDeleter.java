@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.maintenance;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
@@ -143,7 +144,7 @@ public final class RangeDeleter {
             walk = null;
             if (removed) {
                 peer.droppedRanges().remove(range);
-                counters.rangeRemoved();
+                counters.count(StoreCounter.DROPPED_RANGES_REMOVED);
                 // Each large object is a range of its own, so thousands may be due.
                 if (SafePointPropagator.mayPropose(peer)) {
                     look(peer, clock.nanoTime());

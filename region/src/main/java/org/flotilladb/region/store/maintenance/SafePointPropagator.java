@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.maintenance;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.TreeMap;
@@ -234,7 +235,7 @@ public final class SafePointPropagator {
         } else if (progress.wantsSweep(region, peer.load(), nowNs)
                 || (sweepsAt > 0 && region.getClosedSafePoint() >= sweepsAt && !progress.isSwept(region, sweepsAt))) {
             progress.sweepBegins(peer.load());
-            counters.beganVersionScan();
+            counters.count(StoreCounter.VERSION_SCANS);
             VersionCollector walk = new VersionCollector(
                     work.data(), RegionData.lower(region), RegionData.upper(region), region.getClosedSafePoint());
             begin(peer, false, () -> sweep(peer, region, walk));
@@ -355,7 +356,7 @@ public final class SafePointPropagator {
                         .setRemovedKeys(old.keys());
                 propose(peer, entry, done -> {
                     if (done) {
-                        counters.removed(old.keys());
+                        counters.add(StoreCounter.OLD_VERSIONS_REMOVED, old.keys());
                         continueSweep(peer, region, walk, PAUSE_NS);
                     } else {
                         ended(peer, clock.nanoTime() + AGAIN_NS);

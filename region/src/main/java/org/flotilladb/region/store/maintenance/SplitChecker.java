@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.maintenance;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -264,7 +265,7 @@ public final class SplitChecker {
                 && proposal.rangeVersion == before
                 && proposal.keys.equals(starts);
         if (asProposed) {
-            counters.splitByItself();
+            counters.count(StoreCounter.AUTOMATIC_SPLITS);
         }
         List<RegionPeer> all = new ArrayList<>(List.of(old));
         all.addAll(created);

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.read;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import org.flotilladb.proto.Mutation;
@@ -96,7 +97,7 @@ public final class LocalReader implements LocalReads {
                 && moment.holds(now.lease())
                 && hasVersions(now, readTs);
         if (serves) {
-            counters.timestampRead();
+            counters.count(StoreCounter.TIMESTAMP_READS);
         }
         return serves;
     }
@@ -145,7 +146,7 @@ public final class LocalReader implements LocalReads {
                 || !hasVersions(state, readTs)) {
             return null;
         }
-        counters.closedRead();
+        counters.count(StoreCounter.CLOSED_READS);
         return state;
     }
 

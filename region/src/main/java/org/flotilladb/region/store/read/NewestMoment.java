@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.read;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.List;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.group.LeaseClock.Lease;
@@ -216,9 +217,12 @@ final class NewestMoment {
     void count() {
         ReadState state = first != null ? first : entered;
         if (isStale) {
-            store.counters.staleRead();
+            store.counters.count(StoreCounter.STALE_READS);
         } else if (state != null) {
-            store.counters.newestRead(state.leads(), hasSeveralRegions);
+            store.counters.count(state.leads() ? StoreCounter.NEWEST_READS_AT_LEADERS : StoreCounter.NEWEST_READS_AT_REPLICAS);
+if (hasSeveralRegions) {
+store.counters.count(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS);
+}
         }
     }
 

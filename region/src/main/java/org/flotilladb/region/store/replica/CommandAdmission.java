@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ final class CommandAdmission {
             throw e;
         } catch (RuntimeException e) {
             LOG.error("Unexpected exception in a request to Region {}", replica.regionId(), e);
-            store.counters().requestFailed();
+            store.counters().count(StoreCounter.FAILED_REQUESTS);
             command.answer.accept(RegionErrors.busy("the request failed with an unexpected exception: " + e));
         }
     }

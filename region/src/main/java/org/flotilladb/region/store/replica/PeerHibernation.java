@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.store.common.StoreCounters;
 
@@ -30,10 +31,10 @@ public final class PeerHibernation {
             sinceNs = nowNs;
             checkedNs = nowNs;
             replica.liveness.hibernated(nowNs);
-            counters.rested();
+            counters.count(StoreCounter.PEERS_HIBERNATED);
         } else {
             replica.liveness.woken(nowNs);
-            counters.woken();
+            counters.count(StoreCounter.PEERS_WOKEN);
         }
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -142,7 +143,7 @@ final class PeerMergeState {
         reads.publish();
         neighbors.changed(replica.regionId());
         if (replica.node().isLeader()) {
-            store.counters().mergePrepared();
+            store.counters().count(StoreCounter.MERGES_PREPARED);
         }
         return RegionResponse.newBuilder()
                 .setPrepareMerge(PrepareMergeResponse.newBuilder().setRegion(replica.region()))
@@ -170,7 +171,7 @@ final class PeerMergeState {
         neighbors.changed(replica.regionId());
         reads.publish();
         if (replica.node().isLeader()) {
-            store.counters().mergeRolledBack();
+            store.counters().count(StoreCounter.MERGES_ROLLED_BACK);
         }
         return RegionResponse.getDefaultInstance();
     }
@@ -239,7 +240,7 @@ final class PeerMergeState {
         merged = PeerSafePoint.afterMerge(merged, merge.getSource(), store.failPoints());
         become(PeerFences.afterMerge(merged, merge.getSource(), store.failPoints()), batch);
         if (replica.node().isLeader()) {
-            store.counters().merged();
+            store.counters().count(StoreCounter.MERGES);
         }
         return RegionResponse.newBuilder()
                 .setCommitMerge(CommitMergeResponse.newBuilder().setRegion(replica.region()))
@@ -250,7 +251,7 @@ final class PeerMergeState {
         become(MergeTransitions.refused(replica.region()), batch);
         reads.publish();
         if (replica.node().isLeader()) {
-            store.counters().mergeRefused();
+            store.counters().count(StoreCounter.MERGES_REFUSED);
         }
         return RegionResponse.newBuilder()
                 .setRefuseMerge(RefuseMergeResponse.newBuilder().setRegion(replica.region()))
@@ -261,7 +262,7 @@ final class PeerMergeState {
     void applyForget(long upToVersion, KvBatch batch) {
         become(MergeTransitions.forgotten(replica.region(), upToVersion), batch);
         if (replica.node().isLeader()) {
-            store.counters().mergedForgotten();
+            store.counters().count(StoreCounter.MERGED_FORGOTTEN);
         }
     }
 

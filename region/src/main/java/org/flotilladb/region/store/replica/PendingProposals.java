@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +94,7 @@ public final class PendingProposals implements CommandLog {
             return;
         }
         rows.writeWithoutLog(writes);
-        store.counters().proposed();
+        store.counters().count(StoreCounter.PROPOSALS);
         finish(new Proposal(0, 0, null, startTs, keys, response, answer), response);
         // Not within this call: the responses wake other commands, which would deepen the stack.
         host.wroteWithoutLog(replica.regionId());
@@ -175,7 +176,7 @@ public final class PendingProposals implements CommandLog {
             List<LatchedKey> keys,
             RegionResponse response,
             Consumer<RegionResponse> client) {
-        store.counters().proposed();
+        store.counters().count(StoreCounter.PROPOSALS);
         Consumer<RegionResponse> answer = client;
         if (store.failPoints().hit("answered-when-proposed")) {
             client.accept(response);

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
@@ -111,7 +112,7 @@ final class RowApplier {
 
     private void countPruned(long bytes, long keys) {
         load.removed(bytes, keys);
-        store.counters().removed(keys);
+        store.counters().add(StoreCounter.OLD_VERSIONS_REMOVED, keys);
     }
 
     void removeRange(ReadRange range, KvBatch batch) {

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.replica;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.Tombstone;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -57,7 +58,7 @@ final class ServingState {
             return;
         }
         reads.visible(replica.group().applied());
-        store.counters().waitedForLeaseHolders(replica.node().takeLeaseHolderWaitNs());
+        store.counters().add(StoreCounter.LEASE_HOLDER_WAIT_NS, replica.node().takeLeaseHolderWaitNs());
         boolean leads = replica.node().isLeader();
         long term = replica.node().term();
         if ((!leads || term != ledTerm) && ledTerm != 0) {

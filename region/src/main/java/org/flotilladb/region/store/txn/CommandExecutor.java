@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
@@ -152,7 +153,7 @@ public final class CommandExecutor {
 
     /** Sends the result of a read only if the lease is still valid. The clock is read last. */
     private void answerRead(PendingCommand command, RegionResponse.Builder response) {
-        store.counters().timestampRead();
+        store.counters().count(StoreCounter.TIMESTAMP_READS);
         command.answer.accept(
                 txn.leader.leaseHolds()
                         ? response.build()
@@ -323,7 +324,7 @@ public final class CommandExecutor {
             return;
         }
         if (!writes.isEmpty() && request.getWithPrimary()) {
-            store.counters().twoPhaseCommit();
+            store.counters().count(StoreCounter.TWO_PHASE_COMMITS);
         }
         proposeLatched(
                 command,

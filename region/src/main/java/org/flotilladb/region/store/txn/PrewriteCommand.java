@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -336,7 +337,7 @@ final class PrewriteCommand {
                 writes.markFirstVersion(from);
             }
         }
-        store.counters().onePhaseCommit();
+        store.counters().count(StoreCounter.ONE_PHASE_COMMITS);
         propose(writes, keys, PrewriteResponse.newBuilder().setOnePhaseCommitTs(commitTs));
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -92,13 +93,13 @@ public final class WaitForGraph {
         boolean continues = before != null && before.holder == holderStartTs;
         long id = continues ? before.id : ++lastId;
         if (before == null) {
-            counters.lockWaitBegun();
+            counters.count(StoreCounter.LOCK_WAITS);
         }
         Wait wait = new Wait(id, waiterStartTs, holderStartTs, queue, command);
         command.wait = wait;
         active.put(wait.id, wait);
         byWaiter.computeIfAbsent(waiterStartTs, start -> new ArrayList<>()).add(wait);
-        counters.waiting(byWaiter.size());
+        counters.set(StoreCounter.WAITING, byWaiter.size());
         List<Wait> cycle = cycle(wait);
         if (!cycle.isEmpty() && cycle.stream().allMatch(WaitForGraph::isCertain)) {
             Wait youngest = cycle.stream()
@@ -139,7 +140,7 @@ public final class WaitForGraph {
         if (same.isEmpty()) {
             byWaiter.remove(wait.waiter);
         }
-        counters.waiting(byWaiter.size());
+        counters.set(StoreCounter.WAITING, byWaiter.size());
     }
 
     /** Whether the wait certainly exists. Without a lease, another leader may have granted the lock already. */
@@ -173,7 +174,7 @@ public final class WaitForGraph {
         if (!wait.queue.remove(wait.command)) {
             return;
         }
-        counters.deadlock();
+        counters.count(StoreCounter.DEADLOCKS);
         KeyError error = KeyError.newBuilder()
                 .setDeadlock(deadlock.toBuilder().setKey(ByteString.copyFrom(wait.command.waitKey)))
                 .build();
