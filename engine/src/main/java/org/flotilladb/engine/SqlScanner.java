@@ -133,12 +133,22 @@ public final class SqlScanner {
         return Character.isJavaIdentifierStart(c) ? Lexeme.WORD : Lexeme.OTHER;
     }
 
-    /** Whether the last character belongs to a name or keyword without quotes. */
-    public boolean inWord() {
-        return lexeme == Lexeme.WORD;
-    }
+    /** @param start the position of a digit, or of a point before one */
+static int endOfNumber(String sql, int start) {
+SqlScanner scanner = new SqlScanner();
+scanner.accept(sql.charAt(start));
+int end = start + 1;
+while (end < sql.length() && scanner.accept(sql.charAt(end)) && scanner.inNumber()) {
+end++;
+}
+return end;
+}
 
-    private void begin(Part next) {
+private boolean inNumber() {
+return lexeme != Lexeme.WORD && lexeme != Lexeme.PARAMETER && lexeme != Lexeme.OTHER;
+}
+
+private void begin(Part next) {
         part = next;
         depth += next == Part.BLOCK_COMMENT ? 1 : 0;
         previous = 0;

@@ -9,7 +9,7 @@ import org.h2.engine.Mode;
 import org.h2.message.DbException;
 import org.h2.util.StringUtils;
 
-/** Splits an SQL text into words, names and some symbols, as H2's tokenizer does. Literals and comments are omitted. */
+/** The words, names and some symbols of statements, as H2 sees them in each mode and after it has removed JDBC escapes. Stateless. */
 public final class SqlTokens {
     /** The kind of a token. */
     public enum Kind {
@@ -34,46 +34,53 @@ public final class SqlTokens {
     }
 
     /** The symbols that the rules need. A script with many rows would have too many others. */
-    private static final String SYMBOLS = "().;@?$";
+    private static final String SYMBOLS = "().;@";
 
     /** A letter that no function of H2 has in its name. */
     private static final char OTHER_LETTER = '\u01c2';
 
     private static final List<String> REMOVED_ESCAPES = List.of("fn", "oj", "params");
 
-    private final String sql;
-    private final String code;
-    private final List<Token> tokens = new ArrayList<>();
-    /** The positions within names and keywords. Other letters belong to numbers. */
-    private final BitSet words = new BitSet();
+    private SqlTokens() {}
 
-    private int at;
-    private int tokenStart;
-
-    private SqlTokens(String sql) {
-        this.sql = sql;
-        this.code = SqlScanner.code(sql);
-        SqlScanner scanner = new SqlScanner();
-        for (int i = 0; i < sql.length(); i++) {
-            scanner.accept(sql.charAt(i));
-            if (scanner.inWord()) {
-                words.set(i);
-            }
-        }
-    }
-
-    /** @param mode the SQL compatibility mode, in which the names may have other forms */
+/** @param mode the SQL compatibility mode, in which the names may have other forms */
     public static List<Token> of(String sql, Mode mode) {
         // The scanner does not know that # begins a name, and would take $$ after it for a quote.
         String text = mode.supportPoundSymbolForColumnNames ? sql.replace('#', OTHER_LETTER) : sql;
-        SqlTokens reader = new SqlTokens(withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text));
-        while (reader.at < reader.code.length()) {
-            reader.readToken();
-        }
-        return reader.tokens;
-    }
+        List<Token> tokens = new ArrayList<>();
+String plain = withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text);
+for (SqlToken each = SqlToken.code(plain, 0); !each.text().isEmpty(); each = SqlToken.code(plain, each.end())) {
+SqlToken token = each;
+if (token.hasEscapes()) {
+SqlToken word = SqlToken.code(plain, token.end());
+SqlToken escape = word.is("UESCAPE") ? SqlToken.code(plain, word.end()) : SqlToken.NONE;
+each = escape.kind() == SqlToken.Kind.STRING ? escape : token;
+tokens.add(new Token(Kind.QUOTED_NAME, upper(decoded(token, escape.unquoted())), token.start()));
+} else if (token.isName()) {
+Kind kind = token.kind() == SqlToken.Kind.WORD ? Kind.WORD : Kind.QUOTED_NAME;
+tokens.add(new Token(kind, upper(token.unquoted()), token.start()));
+} else if (token.kind() == SqlToken.Kind.PARAMETER || (token.kind() == SqlToken.Kind.SYMBOL && SYMBOLS.contains(token.text()))) {
+tokens.add(new Token(Kind.SYMBOL, token.text().substring(0, 1), token.start()));
+}
+}
+return tokens;
+}
 
-    /** Splits tokens at the semicolons, and leaves out statements without tokens. */
+private static String upper(String text) {
+return StringUtils.toUpperEnglish(text);
+}
+
+/** @param escape empty for a backslash */
+private static String decoded(SqlToken name, String escape) {
+try {
+return StringUtils.decodeUnicodeStringSQL(name.unquoted(), escape.isEmpty() ? '\\' : escape.codePointAt(0));
+} catch (DbException e) {
+// H2 reports the same error when it parses the statement.
+return name.unquoted();
+}
+}
+
+/** Splits tokens at the semicolons, and leaves out statements without tokens. */
     public static List<List<Token>> statements(List<Token> tokens) {
         List<List<Token>> statements = new ArrayList<>();
         int start = 0;
@@ -155,68 +162,4 @@ public final class SqlTokens {
         return new String(text);
     }
 
-    private void readToken() {
-        int start = at;
-        tokenStart = at;
-        int first = code.codePointAt(at);
-        if (first == ' ') {
-            at++;
-        } else if (first == '"' || first == '`') {
-            skipQuoted();
-            add(Kind.QUOTED_NAME, sql.substring(start + 1, Math.max(start + 1, at - 1)));
-        } else if (first == '\'') {
-            skipQuoted();
-        } else if (code.startsWith("$$", at)) {
-            at++;
-            skipQuoted();
-        } else if (words.get(at) && Character.isJavaIdentifierStart(first)) {
-            while (at < code.length() && Character.isJavaIdentifierPart(code.codePointAt(at))) {
-                at += Character.charCount(code.codePointAt(at));
-            }
-            if (code.startsWith("&\"", at) && at == start + 1 && (first == 'U' || first == 'u')) {
-                readEscapedName();
-            } else {
-                add(Kind.WORD, code.substring(start, at));
-            }
-        } else {
-            at += Character.charCount(first);
-            if (SYMBOLS.indexOf(first) >= 0) {
-                add(Kind.SYMBOL, code.substring(start, at));
-            }
-        }
-    }
-
-    private void add(Kind kind, String text) {
-        tokens.add(new Token(kind, StringUtils.toUpperEnglish(text), tokenStart));
-    }
-
-    /** Moves after the closing quote. The scanner has replaced all characters within the quotes. */
-    private void skipQuoted() {
-        int end = code.indexOf(code.charAt(at), at + 1);
-        at = end < 0 ? code.length() : end + 1;
-    }
-
-    /** Reads {@code U&"..."}, which may be followed by {@code UESCAPE} and another escape character. */
-    private void readEscapedName() {
-        at++;
-        int start = at + 1;
-        skipQuoted();
-        String name = sql.substring(start, Math.max(start, at - 1));
-        int escape = '\\';
-        String rest = code.substring(at).stripLeading();
-        if (rest.regionMatches(true, 0, "UESCAPE", 0, "UESCAPE".length())) {
-            int quote = code.indexOf('\'', at);
-            if (quote > 0 && quote + 1 < sql.length()) {
-                escape = sql.codePointAt(quote + 1);
-                at = quote;
-                skipQuoted();
-            }
-        }
-        try {
-            add(Kind.QUOTED_NAME, StringUtils.decodeUnicodeStringSQL(name, escape));
-        } catch (DbException e) {
-            // H2 reports the same error when it parses the statement.
-            add(Kind.QUOTED_NAME, name);
-        }
-    }
 }

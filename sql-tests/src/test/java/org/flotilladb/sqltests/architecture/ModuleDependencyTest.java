@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.architecture;
 
+import org.flotilladb.engine.SqlToken;
 import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -113,8 +114,8 @@ class ModuleDependencyTest {
                 .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo..", "org.flotilladb.tools.bench..", "org.flotilladb.tools.workload.."))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(REGION, PROTO, ENGINE, "org.flotilladb.driver..")
-                        // Only a text utility, without H2 and without a database.
-                        .and(DescribedPredicate.not(type(SqlScanner.class))))
+                        // Only text utilities, without H2 and without a database.
+.and(DescribedPredicate.not(JavaClass.Predicates.belongToAnyOf(SqlScanner.class, SqlToken.class))))
                 .check(ALL);
     }
 

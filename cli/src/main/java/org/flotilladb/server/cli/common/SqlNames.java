@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.common;
 
+import org.flotilladb.engine.SqlToken;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -29,7 +30,12 @@ public final class SqlNames {
         return foldsToUpper ? name.toUpperCase(Locale.ROOT) : foldsToLower ? name.toLowerCase(Locale.ROOT) : name;
     }
 
-    /** Returns the name of a new column or table: {@code First name} becomes FIRST_NAME, which needs no quotes. */
+    /** Returns a name of a statement as the database stores it. */
+public String of(SqlToken name) {
+return name.text().endsWith("`") || name.kind() == SqlToken.Kind.WORD ? folded(name.unquoted()) : name.unquoted();
+}
+
+/** Returns the name of a new column or table: {@code First name} becomes FIRST_NAME, which needs no quotes. */
     public String created(String text) {
         return folded(WORD_GAPS.matcher(composed(text)).replaceAll("_"));
     }

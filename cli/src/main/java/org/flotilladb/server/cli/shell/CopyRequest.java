@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.text.MetaCommandText;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.transfer.ExportCommand;
 import org.flotilladb.server.cli.transfer.ImportCommand;
 import picocli.CommandLine;
@@ -23,11 +23,11 @@ final class CopyRequest {
     private final String fileName;
 
     CopyRequest(String text) {
-        List<ShellToken> tokens = ShellToken.code(text);
+        List<SqlToken> tokens = SqlToken.code(text);
         int directionAt = 0;
         int openAt = -1;
         for (int depth = 0; directionAt < tokens.size(); directionAt++) {
-            ShellToken token = tokens.get(directionAt);
+            SqlToken token = tokens.get(directionAt);
             if (depth == 0 && (token.is("FROM") || token.is("TO"))) {
                 break;
             }
@@ -37,11 +37,11 @@ final class CopyRequest {
         if (directionAt == 0 || directionAt == tokens.size()) {
             throw new CliException("the command is " + FORMS);
         }
-        ShellToken direction = tokens.get(directionAt);
+        SqlToken direction = tokens.get(directionAt);
         isImport = direction.is("FROM");
         addSource(text.substring(0, direction.start()).strip(), openAt);
         String rest = text.substring(direction.end()).strip();
-        ShellToken first = ShellToken.head(rest, 1).get(0);
+        SqlToken first = SqlToken.head(rest, 1).get(0);
         boolean isQuoted = rest.startsWith("'") || rest.startsWith("\"");
         String written = isQuoted ? first.text() : rest.split("\\s", 2)[0];
         fileName = isQuoted ? MetaCommandText.path(first.unquoted()).toString() : unquotedFile(written);
@@ -74,16 +74,16 @@ final class CopyRequest {
 
     /** The options of psql come first. Those of import and export follow, and begin with two hyphens. */
     private void addOptions(String text) {
-        int ownAt = ShellToken.stream(text)
-                .filter(token -> token.kind() == ShellToken.Kind.COMMENT)
-                .mapToInt(ShellToken::start)
+        int ownAt = SqlToken.stream(text)
+                .filter(token -> token.kind() == SqlToken.Kind.COMMENT)
+                .mapToInt(SqlToken::start)
                 .findFirst()
                 .orElse(text.length());
-        List<ShellToken> tokens = ShellToken.code(text.substring(0, ownAt)).stream()
-                .filter(token -> token.kind() != ShellToken.Kind.SYMBOL && !token.is("WITH") && !token.is("AS"))
+        List<SqlToken> tokens = SqlToken.code(text.substring(0, ownAt)).stream()
+                .filter(token -> token.kind() != SqlToken.Kind.SYMBOL && !token.is("WITH") && !token.is("AS"))
                 .toList();
         for (int i = 0; i < tokens.size(); i++) {
-            ShellToken value = ShellToken.at(tokens, i + 1);
+            SqlToken value = SqlToken.at(tokens, i + 1);
             switch (tokens.get(i).upper()) {
                 case "CSV" -> options.add("--format=csv");
                 case "FORMAT", "ENCODING", "NULL" -> {
@@ -93,7 +93,7 @@ final class CopyRequest {
                 case "DELIMITER" -> {
                     // E'\t' is a tab in psql, and --separator reads \t in the same way.
                     i += value.is("E") ? 2 : 1;
-                    options.add("--separator=" + ShellToken.at(tokens, i).unquoted());
+                    options.add("--separator=" + SqlToken.at(tokens, i).unquoted());
                 }
                 case "HEADER", "TRUE", "ON" -> {}
                 case "FALSE", "OFF" -> options.add("--no-header");

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /** Refuses the statements that would end the transaction of {@code --single-transaction} and keep a part of a script. */
@@ -21,8 +21,8 @@ final class SingleTransaction {
     private SingleTransaction() {}
 
     static void check(Connection connection, String sql) throws SQLException {
-        List<ShellToken> head = ShellToken.head(sql, 2);
-        ShellToken verb = head.get(0);
+        List<SqlToken> head = SqlToken.head(sql, 2);
+        SqlToken verb = head.get(0);
         boolean stays = verb.isIn(TRANSACTIONAL)
                 || (verb.is("ROLLBACK") && head.get(1).is("TO"))
                 || (verb.is("SET") && head.get(1).isIn(SESSION_SETTINGS));

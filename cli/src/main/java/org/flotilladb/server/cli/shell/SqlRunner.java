@@ -9,7 +9,7 @@ import java.util.List;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 
 /** Runs single statements and shows their results. Used by one thread. */
 public final class SqlRunner {
@@ -58,7 +58,7 @@ public final class SqlRunner {
     }
 
     private void showRows(String sql, Statement statement, long elapsedNs) throws SQLException, IOException {
-        List<ShellToken> head = ShellToken.head(sql, 2);
+        List<SqlToken> head = SqlToken.head(sql, 2);
         try (ResultSet rows = statement.getResultSet()) {
             if (head.get(0).is("EXPLAIN")) {
                 display.showPlan(rows, head.get(1).is("ANALYZE"), elapsedNs);

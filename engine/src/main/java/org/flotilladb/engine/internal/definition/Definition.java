@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.definition;
 
+import org.flotilladb.engine.SqlToken;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -240,64 +241,35 @@ public final class Definition {
     }
 
     private List<Token> tokens() {
-        String code = SqlScanner.code(sql);
-        List<Token> tokens = new ArrayList<>();
-        int depth = 0;
-        for (int start = 0, end; start < code.length(); start = end) {
-            char first = code.charAt(start);
-            end = start + 1;
-            if (beginsName(code, start)) {
-                end = endOfName(code, start);
-                String part = name(start, end);
-                Token token = new Token(part, new Name(null, part), start, end, depth);
-                for (int parts = 2; code.startsWith(".", end) && beginsName(code, end + 1); parts++) {
-                    int next = end + 1;
-                    end = endOfName(code, next);
-                    String last = name(next, end);
-                    token = parts == 2
-                            ? new Token(last, new Name(part, last), start, end, depth)
-                            : new Token(last, token.name, start, token.end, depth);
-                }
-                tokens.add(token);
-            } else if (first == '\'') {
-                end = after(code, first, end);
-            } else if (first != ' ') {
-                while (Character.isJavaIdentifierPart(first)
-                        && end < code.length()
-                        && Character.isJavaIdentifierPart(code.charAt(end))) {
-                    end++;
-                }
-                depth += first == '(' ? 1 : first == ')' ? -1 : 0;
-                tokens.add(new Token(code.substring(start, end), null, start, end, depth));
-            }
-        }
-        return tokens;
-    }
+List<SqlToken> all = SqlToken.code(sql);
+List<Token> tokens = new ArrayList<>();
+int depth = 0;
+for (int i = 0; i < all.size(); i++) {
+SqlToken first = all.get(i);
+if (first.kind() == SqlToken.Kind.QUOTED_NAME) {
+String part = name(first);
+Token token = new Token(part, new Name(null, part), first.start(), first.end(), depth);
+for (int parts = 2; SqlToken.at(all, i + 1).is(".") && SqlToken.at(all, i + 2).kind() == SqlToken.Kind.QUOTED_NAME; parts++) {
+i += 2;
+String last = name(all.get(i));
+token = parts == 2
+? new Token(last, new Name(part, last), token.start, all.get(i).end(), depth)
+: new Token(last, token.name, token.start, token.end, depth);
+}
+tokens.add(token);
+} else if (first.kind() != SqlToken.Kind.STRING) {
+depth += first.is("(") ? 1 : first.is(")") ? -1 : 0;
+tokens.add(new Token(first.text(), null, first.start(), first.end(), depth));
+}
+}
+return tokens;
+}
 
-    private static boolean beginsName(String code, int at) {
-        return code.startsWith("\"", at) || code.startsWith("U&\"", at);
-    }
+private static String name(SqlToken token) {
+return token.hasEscapes() ? StringUtils.decodeUnicodeStringSQL(token.unquoted(), '\\') : token.unquoted();
+}
 
-    private static int endOfName(String code, int start) {
-        int end = code.indexOf('"', start);
-        while (code.startsWith("\"", end)) {
-            end = after(code, '"', end + 1);
-        }
-        return end;
-    }
-
-    private static int after(String code, char quote, int from) {
-        int at = code.indexOf(quote, from);
-        return at < 0 ? code.length() : at + 1;
-    }
-
-    private String name(int start, int end) {
-        int first = sql.indexOf('"', start) + 1;
-        String text = sql.substring(first, Math.max(first, end - 1)).replace("\"\"", "\"");
-        return first == start + 1 ? text : StringUtils.decodeUnicodeStringSQL(text, '\\');
-    }
-
-    /** Names the object in messages. */
+/** Names the object in messages. */
     @Override
     public String toString() {
         String kind = type >= 0 && type < KINDS.size() ? KINDS.get(type) : "object";

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.SqlNames;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /** The definitions for {@code .schema}: the result of H2's SCRIPT without users, rights and hints for H2 itself. */
@@ -29,17 +29,17 @@ final class SchemaScript {
         List<String> statements = new ArrayList<>();
         for (List<String> row :
                 catalog.query("SCRIPT NODATA NOPASSWORDS NOSETTINGS" + (tables.isEmpty() ? "" : " TABLE " + tables))) {
-            List<ShellToken> tokens = ShellToken.code(row.get(0));
-            ShellToken kind = ShellToken.at(tokens, 1);
+            List<SqlToken> tokens = SqlToken.code(row.get(0));
+            SqlToken kind = SqlToken.at(tokens, 1);
             boolean isOfTable =
-                    !kind.isIn(BESIDE_TABLES) && !ShellToken.at(tokens, 2).isIn(ROUTINES);
+                    !kind.isIn(BESIDE_TABLES) && !SqlToken.at(tokens, 2).isIn(ROUTINES);
             boolean isWanted = objects.isEmpty()
                     || (isOfTable && !tables.isEmpty())
                     || (kind.is("SEQUENCE")
                             && objects.stream()
                                     .anyMatch(object -> object.isSequence()
                                             && object.name()
-                                                    .equals(ShellToken.at(tokens, 4)
+                                                    .equals(SqlToken.at(tokens, 4)
                                                             .unquoted())));
             if (isWanted && !tokens.isEmpty() && !tokens.get(0).is("GRANT") && !kind.isIn(LOGINS)) {
                 statements.add(withoutHints(row.get(0), tokens));
@@ -49,11 +49,11 @@ final class SchemaScript {
     }
 
     /** SCRIPT quotes all names, so these words can only be keywords. */
-    private static String withoutHints(String sql, List<ShellToken> tokens) {
+    private static String withoutHints(String sql, List<SqlToken> tokens) {
         StringBuilder text = new StringBuilder();
         int copied = 0;
         for (int i = 1; i < tokens.size(); i++) {
-            ShellToken token = tokens.get(i);
+            SqlToken token = tokens.get(i);
             boolean isStorage = i == 1 && (token.is("MEMORY") || token.is("CACHED"));
             if (isStorage
                     || token.is("NOCHECK")

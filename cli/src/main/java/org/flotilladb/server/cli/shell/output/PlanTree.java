@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /**
@@ -42,11 +42,11 @@ final class PlanTree {
 
     /** Prints the plan as a tree, or as it is if it has no table with an index or a scan. */
     static void print(String plan, String time, LineOutput out) throws IOException {
-        List<ShellToken> tokens = ShellToken.stream(plan).toList();
+        List<SqlToken> tokens = SqlToken.stream(plan).toList();
         PlanTree root = query(tokens);
         // H2 copies literals into its comments, where the marks of a comment would end or begin one.
         boolean isAmbiguous = tokens.stream()
-                .anyMatch(token -> token.kind() != ShellToken.Kind.COMMENT
+                .anyMatch(token -> token.kind() != SqlToken.Kind.COMMENT
                         && (token.text().contains("/*") || token.text().contains("*/")));
         if (root.readsTable() && !isAmbiguous) {
             root.printBranch("", "", time, false, out);
@@ -55,21 +55,21 @@ final class PlanTree {
         }
     }
 
-    private static PlanTree query(List<ShellToken> tokens) {
+    private static PlanTree query(List<SqlToken> tokens) {
         PlanTree query = new PlanTree("");
         PlanTree table = query;
         // The index of the keyword before a table whose comment is still to come.
         int tableAt = -1;
         for (int i = 0; i < tokens.size(); i++) {
-            ShellToken token = tokens.get(i);
+            SqlToken token = tokens.get(i);
             if (token.is("(")
-                    && (tableAt != i - 1 || ShellToken.at(tokens, i + 1).isIn(QUERY_STARTS))) {
+                    && (tableAt != i - 1 || SqlToken.at(tokens, i + 1).isIn(QUERY_STARTS))) {
                 int end = closing(tokens, i);
                 PlanTree enclosed = query(tokens.subList(i + 1, end));
-                enclosed.isLimited |= ShellToken.at(tokens, i - 1).is("EXISTS");
+                enclosed.isLimited |= SqlToken.at(tokens, i - 1).is("EXISTS");
                 query.addSubqueries(enclosed);
                 i = end;
-            } else if (token.kind() == ShellToken.Kind.COMMENT) {
+            } else if (token.kind() == SqlToken.Kind.COMMENT) {
                 String note = token.text().replaceAll("^/\\*|\\*/$", "").strip();
                 Matcher count = SCAN_COUNT.matcher(note);
                 if (count.matches()) {
@@ -78,7 +78,7 @@ final class PlanTree {
                     table = table(tokens.subList(0, i), tableAt, note);
                     query.inputs.add(table);
                     tableAt = -1;
-                } else if (!ShellToken.head(note, 1).get(0).is("WHERE")) {
+                } else if (!SqlToken.head(note, 1).get(0).is("WHERE")) {
                     query.details.add(note.replaceAll("\\s+", " "));
                 }
             } else if (token.isIn(CLAUSES) && !query.title.isEmpty()) {
@@ -91,7 +91,7 @@ final class PlanTree {
                         .takeWhile(word -> !word.isIn(QUERY_STARTS))
                         .toList());
             } else if (token.isIn(COMBINATIONS) || (token.isIn(VERBS) && query.title.isEmpty())) {
-                ShellToken next = ShellToken.at(tokens, i + 1);
+                SqlToken next = SqlToken.at(tokens, i + 1);
                 query.title = token.upper() + (next.is("ALL") || next.is("DISTINCT") ? " " + next.upper() : "");
             }
             if (token.isIn(BEFORE_TABLES)) {
@@ -108,30 +108,30 @@ final class PlanTree {
         }
     }
 
-    private static PlanTree table(List<ShellToken> tokens, int keywordAt, String note) {
+    private static PlanTree table(List<SqlToken> tokens, int keywordAt, String note) {
         int nameAt = keywordAt + 1;
-        boolean isDerived = ShellToken.at(tokens, nameAt).is("(") && closing(tokens, nameAt) < tokens.size();
-        if (ShellToken.at(tokens, nameAt).is("(")) {
+        boolean isDerived = SqlToken.at(tokens, nameAt).is("(") && closing(tokens, nameAt) < tokens.size();
+        if (SqlToken.at(tokens, nameAt).is("(")) {
             // An open parenthesis begins a nested join.
             nameAt = isDerived ? closing(tokens, nameAt) + 1 : nameAt + 1;
         }
-        String join = ShellToken.at(tokens, keywordAt - 1).is("OUTER") ? "LEFT JOIN " : "JOIN ";
+        String join = SqlToken.at(tokens, keywordAt - 1).is("OUTER") ? "LEFT JOIN " : "JOIN ";
         // H2 gives a query of WITH its own name as an alias.
         boolean repeatsName = tokens.size() == nameAt + 2
                 && tokens.get(nameAt).is(tokens.get(nameAt + 1).text());
         PlanTree table = new PlanTree((tokens.get(keywordAt).is("JOIN") ? join : "")
                 + text(tokens.subList(nameAt + (repeatsName ? 1 : 0), tokens.size())));
         table.isTable = true;
-        List<ShellToken> inner = ShellToken.stream(note).toList();
+        List<SqlToken> inner = SqlToken.stream(note).toList();
         Matcher access = ACCESS.matcher(note);
-        if (ShellToken.at(inner, 0).isIn(QUERY_STARTS)) {
+        if (SqlToken.at(inner, 0).isIn(QUERY_STARTS)) {
             table.addSubqueries(query(inner));
         } else if (note.equals("null")) {
             table.details.add("the result of the previous run");
         } else if (access.matches()) {
-            List<ShellToken> name = ShellToken.code(access.group(1));
-            String index = ShellToken.at(name, name.size() - 1).unquoted();
-            String condition = access.group(3) == null ? "" : ": " + text(ShellToken.code(access.group(3)));
+            List<SqlToken> name = SqlToken.code(access.group(1));
+            String index = SqlToken.at(name, name.size() - 1).unquoted();
+            String condition = access.group(3) == null ? "" : ": " + text(SqlToken.code(access.group(3)));
             boolean isIndex = name.size() == 3 && !index.equals("tableScan");
             String other =
                     index.equals("tableScan") ? "full scan" : access.group(1).strip();
@@ -143,7 +143,7 @@ final class PlanTree {
         return table;
     }
 
-    private static int closing(List<ShellToken> tokens, int open) {
+    private static int closing(List<SqlToken> tokens, int open) {
         int depth = 0;
         for (int i = open; i < tokens.size(); i++) {
             depth += tokens.get(i).is("(") ? 1 : tokens.get(i).is(")") ? -1 : 0;
@@ -154,7 +154,7 @@ final class PlanTree {
         return tokens.size();
     }
 
-    private static int clauseEnd(List<ShellToken> tokens, int start) {
+    private static int clauseEnd(List<SqlToken> tokens, int start) {
         int end = start + 1;
         while (end < tokens.size()
                 && !tokens.get(end).isIn(CLAUSES)
@@ -166,15 +166,15 @@ final class PlanTree {
     }
 
     /** Returns SQL in one line, without comments, subqueries and the quotes of simple names. */
-    private static String text(List<ShellToken> tokens) {
+    private static String text(List<SqlToken> tokens) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < tokens.size(); i++) {
-            ShellToken token = tokens.get(i);
+            SqlToken token = tokens.get(i);
             text.append(i > 0 && tokens.get(i - 1).end() < token.start() ? " " : "");
-            if (token.is("(") && ShellToken.at(tokens, i + 1).is("SELECT")) {
+            if (token.is("(") && SqlToken.at(tokens, i + 1).is("SELECT")) {
                 text.append("(subquery)");
                 i = closing(tokens, i);
-            } else if (token.kind() != ShellToken.Kind.COMMENT) {
+            } else if (token.kind() != SqlToken.Kind.COMMENT) {
                 text.append(token.text().matches("\"\\w+\"") ? token.unquoted() : token.text());
             }
         }
@@ -221,7 +221,7 @@ final class PlanTree {
             PlanTree input = inputs.get(i);
             boolean isSubquery = !input.isTable
                     && !isTable
-                    && !ShellToken.head(title, 1).get(0).isIn(COMBINATIONS);
+                    && !SqlToken.head(title, 1).get(0).isIn(COMBINATIONS);
             input.isLimited |= isLimited && !isSubquery;
             input.printBranch(
                     indent + (isLast ? "└─ " : "├─ ") + (isSubquery ? "subquery " : ""),

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.text.ErrorPlace;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -242,7 +242,7 @@ public final class ResultDisplay implements AutoCloseable {
         ErrorPlace place = screen == null ? null : ErrorPlace.of(sql, error).orElse(null);
         error(where + (place == null ? ErrorFormatter.of(error) : place.message()));
         if (screen != null && place != null) {
-            int start = Math.min(ShellToken.head(sql, 1).get(0).start(), place.index());
+            int start = Math.min(SqlToken.head(sql, 1).get(0).start(), place.index());
             long line = firstLine
                     + sql.substring(start, place.index())
                             .chars()

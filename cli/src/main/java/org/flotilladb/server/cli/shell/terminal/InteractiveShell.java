@@ -13,7 +13,7 @@ import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.ShellDialog;
 import org.flotilladb.server.cli.shell.ShellSession;
 import org.flotilladb.server.cli.shell.output.ScreenText;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
@@ -94,7 +94,7 @@ public final class InteractiveShell implements ShellDialog {
         String before = reader.getBuffer().upToCursor();
         int lineStart = before.lastIndexOf('\n') + 1;
         boolean indents = lineStart > 0 && before.substring(lineStart).isBlank();
-        if (!PromptParser.isCommand(before) && (indents || ShellToken.kindAfter(before) == ShellToken.Kind.STRING)) {
+        if (!PromptParser.isCommand(before) && (indents || SqlToken.kindAfter(before) == SqlToken.Kind.STRING)) {
             reader.getBuffer().write('\t');
             return true;
         }

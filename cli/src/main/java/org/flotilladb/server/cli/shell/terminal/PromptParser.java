@@ -3,7 +3,7 @@ package org.flotilladb.server.cli.shell.terminal;
 import java.util.List;
 import java.util.Locale;
 import org.flotilladb.server.cli.shell.StatementSplitter;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.jline.reader.CompletingParsedLine;
 import org.jline.reader.EOFError;
 import org.jline.reader.ParsedLine;
@@ -44,7 +44,7 @@ final class PromptParser implements Parser {
             int start = before.lastIndexOf(' ') + 1;
             return before.startsWith("'", start) ? start + 1 : start;
         }
-        ShellToken last = ShellToken.stream(before).reduce(ShellToken.NONE, (earlier, later) -> later);
+        SqlToken last = SqlToken.stream(before).reduce(SqlToken.NONE, (earlier, later) -> later);
         return last.isName() && last.end() == cursor ? last.start() : cursor;
     }
 

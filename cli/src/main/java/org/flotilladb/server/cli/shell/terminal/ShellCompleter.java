@@ -12,7 +12,7 @@ import org.flotilladb.server.cli.shell.MetaCommand;
 import org.flotilladb.server.cli.shell.ShellConnection;
 import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.output.OutputFormat;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.builtins.Completers;
 import org.jline.reader.Candidate;
@@ -75,9 +75,9 @@ final class ShellCompleter implements Completer {
                     candidates.add(new Candidate(name, name, null, command.purpose(), null, null, true));
                 }
             } else if (wantsName(before)) {
-                List<ShellToken> tokens = ShellToken.code(
+                List<SqlToken> tokens = SqlToken.code(
                         before.substring(0, wordStart).stripLeading().substring(words[0].length()));
-                candidates.addAll(sql(line.word()).objects(ShellToken.at(tokens, tokens.size() - 2), object -> true));
+                candidates.addAll(sql(line.word()).objects(SqlToken.at(tokens, tokens.size() - 2), object -> true));
             } else if (words[0].equals("\\copy") && words.length == 3) {
                 Stream.of("from", "to").map(Candidate::new).forEach(candidates::add);
             } else if (WITH_FILE.contains(words[0])) {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.flotilladb.base.LocalFiles;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.reader.impl.history.DefaultHistory;
 
@@ -38,8 +38,8 @@ final class ShellHistory extends DefaultHistory {
 
     @Override
     public boolean isPersistable(Entry entry) {
-        ShellToken previous = ShellToken.NONE;
-        for (ShellToken token : ShellToken.code(entry.line())) {
+        SqlToken previous = SqlToken.NONE;
+        for (SqlToken token : SqlToken.code(entry.line())) {
             // CREATE USER has a password also where the keyword for it is mistyped.
             if (token.isIn(SECRET_WORDS) || (token.is("USER") && previous.isIn(LOGIN_VERBS))) {
                 return false;

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.flotilladb.server.cli.shell.catalog.CatalogObject;
 import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.output.ScreenText;
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.reader.Candidate;
 
@@ -72,15 +72,15 @@ final class SqlCandidates {
 
     /** Returns the candidates for the word that begins at an index of the input. */
     Collection<Candidate> at(String input, int wordStart) throws SQLException {
-        if (ShellToken.kindAfter(input.substring(0, wordStart)) != ShellToken.Kind.WORD) {
+        if (SqlToken.kindAfter(input.substring(0, wordStart)) != SqlToken.Kind.WORD) {
             return List.of();
         }
-        List<ShellToken> tokens = new ArrayList<>(ShellToken.code(input.substring(0, wordStart)));
-        tokens.subList(0, tokens.stream().map(ShellToken::text).toList().lastIndexOf(";") + 1)
+        List<SqlToken> tokens = new ArrayList<>(SqlToken.code(input.substring(0, wordStart)));
+        tokens.subList(0, tokens.stream().map(SqlToken::text).toList().lastIndexOf(";") + 1)
                 .clear();
         int at = tokens.size();
-        tokens.add(ShellToken.NONE);
-        ShellToken.code(input.substring(wordStart + word.length())).stream()
+        tokens.add(SqlToken.NONE);
+        SqlToken.code(input.substring(wordStart + word.length())).stream()
                 .takeWhile(token -> !token.is(";"))
                 .forEach(tokens::add);
         if (word.isEmpty()) {
@@ -90,26 +90,26 @@ final class SqlCandidates {
         return found.values();
     }
 
-    private void addFor(List<ShellToken> tokens, int at) throws SQLException {
-        ShellToken previous = ShellToken.at(tokens, at - 1);
+    private void addFor(List<SqlToken> tokens, int at) throws SQLException {
+        SqlToken previous = SqlToken.at(tokens, at - 1);
         String keywords = AFTER_KEYWORD.getOrDefault(previous.upper(), AFTER_START.get(start(tokens, at)));
         if (keywords != null) {
             addKeywords(SqlWords.words(keywords));
         } else if (at == 0 || (previous.isIn(BEFORE_STATEMENT) && tokens.get(0).is("EXPLAIN"))) {
             addKeywords(SqlWords.STATEMENTS);
         } else if (previous.is(".")) {
-            ShellToken qualifier = ShellToken.at(tokens, at - 2);
-            CatalogObject table = tables(tokens).get(qualifier.name(catalog.names()));
+            SqlToken qualifier = SqlToken.at(tokens, at - 2);
+            CatalogObject table = tables(tokens).get(catalog.names().of(qualifier));
             if (table == null || startsTable(tokens, at - 2)) {
                 objects(qualifier, object -> true);
             } else {
                 addColumns(table);
             }
         } else if (previous.is("SEQUENCE")
-                || (previous.is("FOR") && ShellToken.at(tokens, at - 2).is("VALUE"))) {
-            objects(ShellToken.NONE, CatalogObject::isSequence);
+                || (previous.is("FOR") && SqlToken.at(tokens, at - 2).is("VALUE"))) {
+            objects(SqlToken.NONE, CatalogObject::isSequence);
         } else if (startsTable(tokens, at)) {
-            objects(ShellToken.NONE, previous.is("VIEW") ? CatalogObject::isView : object -> !object.isSequence());
+            objects(SqlToken.NONE, previous.is("VIEW") ? CatalogObject::isView : object -> !object.isSequence());
         } else if (previous.is("SET") && tokens.get(0).is("UPDATE")) {
             for (CatalogObject table : tables(tokens).values()) {
                 addColumns(table);
@@ -126,29 +126,29 @@ final class SqlCandidates {
     }
 
     /** Returns the words before an index as a key of {@link #AFTER_START}. */
-    private static String start(List<ShellToken> tokens, int at) {
+    private static String start(List<SqlToken> tokens, int at) {
         return tokens.subList(0, at).stream()
                 .map(token -> token.isName() && !token.isIn(SqlWords.KEYWORDS) ? "_" : token.upper())
                 .collect(Collectors.joining(" "))
                 .replace("_ . _", "_");
     }
 
-    private static boolean isOperator(List<ShellToken> tokens, int at) {
-        ShellToken token = tokens.get(at);
-        boolean isAllColumns = token.is("*") && ShellToken.at(tokens, at - 1).isIn(Set.of("SELECT", ",", "."));
-        return token.kind() == ShellToken.Kind.SYMBOL && !token.is(")") && !isAllColumns;
+    private static boolean isOperator(List<SqlToken> tokens, int at) {
+        SqlToken token = tokens.get(at);
+        boolean isAllColumns = token.is("*") && SqlToken.at(tokens, at - 1).isIn(Set.of("SELECT", ",", "."));
+        return token.kind() == SqlToken.Kind.SYMBOL && !token.is(")") && !isAllColumns;
     }
 
     /** Whether the name of a table may begin at this index. */
-    private static boolean startsTable(List<ShellToken> tokens, int at) {
-        ShellToken previous = ShellToken.at(tokens, at - 1);
+    private static boolean startsTable(List<SqlToken> tokens, int at) {
+        SqlToken previous = SqlToken.at(tokens, at - 1);
         if (!previous.is(",") && !previous.is("ON")) {
             return previous.isIn(BEFORE_TABLE)
-                    || (previous.is("EXISTS") && ShellToken.at(tokens, at - 2).is("IF"));
+                    || (previous.is("EXISTS") && SqlToken.at(tokens, at - 2).is("IF"));
         }
         // The clause at each level of parentheses.
         Deque<String> clauses = new ArrayDeque<>(List.of(""));
-        for (ShellToken token : tokens.subList(0, at)) {
+        for (SqlToken token : tokens.subList(0, at)) {
             if (token.is("(")) {
                 clauses.push("");
             } else if (token.is(")") && clauses.size() > 1) {
@@ -164,17 +164,17 @@ final class SqlCandidates {
     }
 
     /** Returns the tables of a statement by their aliases, or by their names. */
-    private Map<String, CatalogObject> tables(List<ShellToken> tokens) throws SQLException {
+    private Map<String, CatalogObject> tables(List<SqlToken> tokens) throws SQLException {
         Map<String, CatalogObject> tables = new HashMap<>();
         for (int i = 1; i < tokens.size(); i++) {
             if (tokens.get(i).isName() && startsTable(tokens, i)) {
-                boolean hasSchema = ShellToken.at(tokens, i + 1).is(".");
-                String schema = hasSchema ? tokens.get(i).name(catalog.names()) : catalog.currentSchema();
+                boolean hasSchema = SqlToken.at(tokens, i + 1).is(".");
+                String schema = hasSchema ? catalog.names().of(tokens.get(i)) : catalog.currentSchema();
                 int nameAt = hasSchema ? i + 2 : i;
-                String name = ShellToken.at(tokens, nameAt).name(catalog.names());
-                ShellToken alias = ShellToken.at(
-                        tokens, nameAt + (ShellToken.at(tokens, nameAt + 1).is("AS") ? 2 : 1));
-                String key = alias.isName() && !alias.isIn(SqlWords.KEYWORDS) ? alias.name(catalog.names()) : name;
+                String name = catalog.names().of(SqlToken.at(tokens, nameAt));
+                SqlToken alias = SqlToken.at(
+                        tokens, nameAt + (SqlToken.at(tokens, nameAt + 1).is("AS") ? 2 : 1));
+                String key = alias.isName() && !alias.isIn(SqlWords.KEYWORDS) ? catalog.names().of(alias) : name;
                 objects.stream()
                         .filter(object ->
                                 object.schema().equals(schema) && object.name().equals(name))
@@ -185,8 +185,8 @@ final class SqlCandidates {
     }
 
     /** Returns the objects of a schema. Without one, it returns those of the current schema, and the other schemas. */
-    Collection<Candidate> objects(ShellToken schema, Predicate<CatalogObject> kind) throws SQLException {
-        String schemaName = schema.isName() ? schema.name(catalog.names()) : catalog.currentSchema();
+    Collection<Candidate> objects(SqlToken schema, Predicate<CatalogObject> kind) throws SQLException {
+        String schemaName = schema.isName() ? catalog.names().of(schema) : catalog.currentSchema();
         for (CatalogObject object : objects) {
             if (object.schema().equals(schemaName) && kind.test(object)) {
                 add(name(object.name()), "", true);

@@ -1,6 +1,6 @@
 package org.flotilladb.server.cli.shell.terminal;
 
-import org.flotilladb.server.cli.shell.text.ShellToken;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.reader.LineReader;
 import org.jline.reader.impl.DefaultHighlighter;
@@ -25,21 +25,21 @@ final class SqlHighlighter extends DefaultHighlighter {
             return plain;
         }
         AttributedStringBuilder colored = new AttributedStringBuilder();
-        ShellToken.stream(buffer).forEach(token -> {
+        SqlToken.stream(buffer).forEach(token -> {
             colored.append(buffer, colored.length(), token.start());
             colored.append(token.text(), style(token));
         });
         return colored.append(buffer, colored.length(), buffer.length()).toAttributedString();
     }
 
-    private static AttributedStyle style(ShellToken token) {
+    private static AttributedStyle style(SqlToken token) {
         AttributedStyle plain = AttributedStyle.DEFAULT;
         return switch (token.kind()) {
             case WORD -> token.isIn(SqlWords.KEYWORDS) ? plain.foreground(AttributedStyle.CYAN) : plain;
             case STRING -> plain.foreground(AttributedStyle.GREEN);
             case NUMBER -> plain.foreground(AttributedStyle.MAGENTA);
             case COMMENT -> plain.faint();
-            case QUOTED_NAME, SYMBOL -> plain;
+            case QUOTED_NAME, PARAMETER, SYMBOL -> plain;
         };
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.shell.text;
 
+import org.flotilladb.engine.SqlToken;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +32,7 @@ public record ErrorPlace(int index, String message) {
         if (quote < 0 || !(isSyntax || NAME_CODES.contains(error.getErrorCode()))) {
             return Optional.empty();
         }
-        ShellToken quoted = ShellToken.head(message.substring(quote), 1).get(0);
+        SqlToken quoted = SqlToken.head(message.substring(quote), 1).get(0);
         String subject = unescaped(quoted.unquoted());
         int index = isSyntax ? markIndex(sql, subject) : nameIndex(sql, subject);
         if (index < 0) {
@@ -58,15 +59,15 @@ public record ErrorPlace(int index, String message) {
 
     /** Prefers a place where the name stands alone to one where it is a part of a longer name. */
     private static int nameIndex(String sql, String name) {
-        List<ShellToken> tokens = ShellToken.code(sql);
+        List<SqlToken> tokens = SqlToken.code(sql);
         int partIndex = -1;
         for (int first = 0; first < tokens.size(); first++) {
             String chain = "";
-            for (int last = first; ShellToken.at(tokens, last).isName(); last += 2) {
+            for (int last = first; SqlToken.at(tokens, last).isName(); last += 2) {
                 chain += tokens.get(last).unquoted();
-                boolean continues = ShellToken.at(tokens, last + 1).is(".");
+                boolean continues = SqlToken.at(tokens, last + 1).is(".");
                 if (chain.equalsIgnoreCase(name)) {
-                    if (!continues && !ShellToken.at(tokens, first - 1).is(".")) {
+                    if (!continues && !SqlToken.at(tokens, first - 1).is(".")) {
                         return tokens.get(first).start();
                     }
                     partIndex = partIndex < 0 ? tokens.get(first).start() : partIndex;

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.shell.text;
 
+import org.flotilladb.engine.SqlToken;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +35,12 @@ public final class ShellVariables {
         if (values.isEmpty()) {
             return text;
         }
-        List<ShellToken> tokens = ShellToken.code(text);
+        List<SqlToken> tokens = SqlToken.code(text);
         StringBuilder expanded = new StringBuilder();
         int copied = 0;
         for (int i = 1; i < tokens.size(); i++) {
-            ShellToken colon = tokens.get(i - 1);
-            ShellToken name = tokens.get(i);
+            SqlToken colon = tokens.get(i - 1);
+            SqlToken name = tokens.get(i);
             String value = values.get(name.unquoted());
             boolean isCast = text.startsWith("::", colon.start() - 1);
             if (value != null && colon.is(":") && colon.end() == name.start() && !isCast) {
