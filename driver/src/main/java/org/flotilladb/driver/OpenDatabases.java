@@ -1,5 +1,6 @@
 package org.flotilladb.driver;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -331,7 +332,7 @@ final class OpenDatabases {
                 return database.connect(
                         url.text(UrlSetting.USER), url.text(UrlSetting.PASSWORD).toCharArray(), settings);
             } catch (SQLException e) {
-                if (KeySpaceException.Kind.UNAVAILABLE.sqlState().equals(e.getSQLState())) {
+                if (FailureKind.UNAVAILABLE.sqlState().equals(e.getSQLState())) {
                     throw new SQLException(e.getMessage(), "08001", 90067, e);
                 }
                 boolean locked = LOCK_TIMED_OUT.equals(e.getSQLState());

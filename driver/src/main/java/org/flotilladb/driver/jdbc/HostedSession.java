@@ -169,7 +169,7 @@ public final class HostedSession implements AutoCloseable {
                 failure instanceof SQLException ? null : Causes.find(failure, KeySpaceException.class);
         if (cause != null) {
             return new SQLException(
-                    cause.getMessage(), cause.kind().sqlState(), cause.kind().errorCode(), cause);
+                    cause.getMessage(), cause.kind().sqlState(), cause.errorCode(), cause);
         }
         return failure instanceof OutOfMemoryError
                 ? new SQLException(

@@ -1,15 +1,16 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.ResponseWait;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.h2.message.DbException;
@@ -53,11 +54,11 @@ public final class BlockingCalls {
             Thread.currentThread().interrupt();
             throw outcome
                     ? new KeySpaceException(
-                            KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                            FailureKind.UNKNOWN_OUTCOME,
                             "The thread was interrupted while it waited for a commit. The outcome is unknown.",
                             e)
                     : new KeySpaceException(
-                            KeySpaceException.Kind.CANCELLED,
+                            FailureKind.CANCELLED,
                             "The statement was cancelled, because its thread was interrupted while it waited for the database.",
                             e);
         }
@@ -67,7 +68,7 @@ public final class BlockingCalls {
     private static KeySpaceException unknownOutcome(KeySpaceException cause) {
         boolean isHeapFull = cause.getCause() instanceof OutOfMemoryError;
         return new KeySpaceException(
-                KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                FailureKind.UNKNOWN_OUTCOME,
                 (isHeapFull ? "The Java heap was full" : cause.getMessage() + " has occurred")
                         + " during the commit, so its outcome is unknown: check the data before you repeat the transaction"
                         + (isHeapFull ? ", and increase the heap (-Xmx)." : "."),
@@ -122,19 +123,6 @@ public final class BlockingCalls {
         }
     }
 
-    /** The modules engine and region do not depend on each other, so each of them has its own enum. */
-    static RemoteReadReason reason(ReadObstacle obstacle) {
-        return switch (obstacle) {
-            case NO_NODE -> RemoteReadReason.NO_NODE;
-            case NO_REPLICA -> RemoteReadReason.NO_REPLICA;
-            case NO_LEASE -> RemoteReadReason.NO_LEASE;
-            case NOT_APPLIED -> RemoteReadReason.NOT_APPLIED;
-            case ROW_LOCKED -> RemoteReadReason.ROW_LOCKED;
-            case ROW_CHANGED -> RemoteReadReason.ROW_CHANGED;
-            case RANGE_CHANGED -> RemoteReadReason.RANGE_CHANGED;
-        };
-    }
-
     static KeySpaceException convert(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {
@@ -144,39 +132,24 @@ public final class BlockingCalls {
             return known;
         }
         if (cause instanceof ClientException client) {
-            KeySpaceException.Kind kind = switch (client.kind()) {
-                // In both cases nothing was committed and the transaction must be repeated, which is SQLState 40001.
-                case CONFLICT, TOO_OLD -> KeySpaceException.Kind.CONFLICT;
-                case LOCK_LOST -> KeySpaceException.Kind.LOCK_LOST;
-                case STALE_SCHEMA -> KeySpaceException.Kind.STALE_SCHEMA;
-                case READ_AGAIN -> KeySpaceException.Kind.READ_AGAIN;
-                case UNCONFIRMED -> KeySpaceException.Kind.UNCONFIRMED;
-                case LOCK_TIMEOUT -> KeySpaceException.Kind.LOCK_TIMEOUT;
-                case UNAVAILABLE -> KeySpaceException.Kind.UNAVAILABLE;
-                case UNKNOWN_OUTCOME -> KeySpaceException.Kind.UNKNOWN_OUTCOME;
-                case TOO_LARGE -> KeySpaceException.Kind.TOO_LARGE;
-                case FULL -> KeySpaceException.Kind.FULL;
-                case CLOSED -> KeySpaceException.Kind.CLOSED;
-                case REFUSED -> KeySpaceException.Kind.REFUSED;
-                case INTERNAL -> KeySpaceException.Kind.INTERNAL;
-            };
-            if (client.contention() != null) {
+            FailureKind kind = client.kind() == FailureKind.TOO_OLD ? FailureKind.CONFLICT : client.kind();
+if (client.contention() != null) {
                 return new KeySpaceException(kind, client.getMessage(), client)
                         .contendedFor(
                                 client.contention().key(), client.contention().otherTs());
             }
-            return kind == KeySpaceException.Kind.READ_AGAIN
-                    ? new KeySpaceException(reason(client.obstacle()))
+            return kind == FailureKind.READ_AGAIN
+                    ? new KeySpaceException(client.obstacle())
                     : new KeySpaceException(kind, client.getMessage(), client);
         }
         if (cause instanceof StorageException storage) {
             return new KeySpaceException(
                     storage.kind() == StorageException.Kind.FULL
-                            ? KeySpaceException.Kind.FULL
-                            : KeySpaceException.Kind.INTERNAL,
+                            ? FailureKind.FULL
+                            : FailureKind.INTERNAL,
                     storage.getMessage(),
                     storage);
         }
-        return new KeySpaceException(KeySpaceException.Kind.INTERNAL, String.valueOf(cause), cause);
+        return new KeySpaceException(FailureKind.INTERNAL, String.valueOf(cause), cause);
     }
 }

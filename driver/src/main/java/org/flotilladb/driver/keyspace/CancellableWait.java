@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -79,10 +80,10 @@ public final class CancellableWait {
     private KeySpaceException breakage(boolean ofCommit) {
         return ofCommit
                 ? new KeySpaceException(
-                        KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                        FailureKind.UNKNOWN_OUTCOME,
                         broken + " while it waited for a commit. The outcome is unknown: check whether its changes"
                                 + " exist.")
-                : new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, broken + ": open another connection.");
+                : new KeySpaceException(FailureKind.UNAVAILABLE, broken + ": open another connection.");
     }
 
     <T> T await(CompletableFuture<T> response, boolean ofCommit) throws ExecutionException, InterruptedException {

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +88,7 @@ final class ClusterIdentityCheck {
         if (answered.get() == 0 && !rejections.isEmpty()) {
             String reason = rejections.peek();
             throw new KeySpaceException(
-                    KeySpaceException.Kind.NOT_AUTHENTICATED,
+                    FailureKind.NOT_AUTHENTICATED,
                     Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".");
         }
     }
@@ -97,7 +98,7 @@ final class ClusterIdentityCheck {
         String message = conflict.getNow(null);
         if (message != null) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED, "The addresses belong to different clusters: " + message + ".");
+                    FailureKind.REFUSED, "The addresses belong to different clusters: " + message + ".");
         }
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -119,7 +120,7 @@ public final class ClusterKeySpaces {
         } catch (ExecutionException e) {
             // A key space that was closed meanwhile is opened again.
             KeySpaceException cause = BlockingCalls.convert(e.getCause());
-            if (cause.kind() == KeySpaceException.Kind.UNAVAILABLE) {
+            if (cause.kind() == FailureKind.UNAVAILABLE) {
                 throw new SQLException(cause.getMessage(), "08001", 90067, cause);
             }
         } catch (InterruptedException e) {
@@ -153,7 +154,7 @@ public final class ClusterKeySpaces {
         for (int i = 0; i == 0 || handshake.clusterId() == 0; i++) {
             if (i == MAX_FIRST_TIMESTAMPS) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.UNAVAILABLE,
+                        FailureKind.UNAVAILABLE,
                         "The cluster at " + String.join(",", hosts) + " is starting: connect again.");
             }
             BlockingCalls.await(i == 0 ? first : client.placement().timestamp());

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.SQLInvalidAuthorizationSpecException;
 import java.util.List;
@@ -48,7 +49,7 @@ public record ClusterNetwork(NettyTransport transport, ClientHandshake handshake
     }
 
     static SQLException cannotConnect(KeySpaceException e) {
-        return e.kind() == KeySpaceException.Kind.NOT_AUTHENTICATED
+        return e.kind() == FailureKind.NOT_AUTHENTICATED
                 ? new SQLInvalidAuthorizationSpecException(e.getMessage(), "28000", 28000, e)
                 : new SQLException(e.getMessage(), "08001", 90067, e);
     }

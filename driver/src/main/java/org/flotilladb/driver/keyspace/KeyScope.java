@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -71,6 +72,6 @@ public final class KeyScope {
                 return;
             }
         }
-        throw new KeySpaceException(KeySpaceException.Kind.REFUSED, "The node refuses this: " + refusal() + ".");
+        throw new KeySpaceException(FailureKind.REFUSED, "The node refuses this: " + refusal() + ".");
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -62,6 +63,6 @@ final class PlacementSettingNames {
     }
 
     private static KeySpaceException refused(String message) {
-        return new KeySpaceException(KeySpaceException.Kind.REFUSED, message);
+        return new KeySpaceException(FailureKind.REFUSED, message);
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,7 +188,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
             return setting.isOn(keySpace);
         } catch (KeySpaceException e) {
             // A node that refuses the key is of a release without the setting.
-            if (e.kind() == KeySpaceException.Kind.REFUSED) {
+            if (e.kind() == FailureKind.REFUSED) {
                 return false;
             }
             throw e;

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -18,7 +19,7 @@ import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
@@ -246,7 +247,7 @@ public final class RegionKeySpace implements KeySpace {
         // The kind CLOSED makes connection pools replace the connection. A new connection opens the Stores again.
         return stopped == null
                 ? null
-                : new KeySpaceException(KeySpaceException.Kind.CLOSED, stopped.getMessage(), stopped);
+                : new KeySpaceException(FailureKind.CLOSED, stopped.getMessage(), stopped);
     }
 
     @Override

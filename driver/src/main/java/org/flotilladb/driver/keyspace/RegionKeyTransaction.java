@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,7 +11,7 @@ import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.StatementWaits;
@@ -23,7 +24,7 @@ import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.LateTimestamps;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
 
 /**
@@ -42,7 +43,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private final MeasuredCalls calls = new MeasuredCalls();
     /** Why the last statement could not read the newest versions; null if it could. */
-    private ReadObstacle obstacle;
+    private RemoteReadReason obstacle;
 
     RegionKeyTransaction(Transaction transaction, TransactionMode mode, KeyScope scope, CommitInterceptor interceptor) {
         this.interceptor = interceptor;
@@ -101,7 +102,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         if (mode.isolation() != TransactionMode.Isolation.READ_COMMITTED) {
             return RemoteReadReason.ISOLATION;
         }
-        return obstacle == null ? RemoteReadReason.NO_NODE : BlockingCalls.reason(obstacle);
+        return obstacle == null ? RemoteReadReason.NO_NODE : obstacle;
     }
 
     /** The limits of the session for old rows. */
@@ -420,10 +421,10 @@ final class RegionKeyTransaction implements KeyTransaction {
         try {
             return awaitCommit();
         } catch (KeySpaceException e) {
-            boolean hasGivenUp = e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT && isStopped.getAsBoolean();
+            boolean hasGivenUp = e.kind() == FailureKind.LOCK_TIMEOUT && isStopped.getAsBoolean();
             throw hasGivenUp
                     ? new KeySpaceException(
-                            KeySpaceException.Kind.CANCELLED,
+                            FailureKind.CANCELLED,
                             "The statement was cancelled while it waited for a lock, and has changed nothing.")
                     : e;
         }

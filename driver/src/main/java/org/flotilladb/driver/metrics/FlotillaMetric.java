@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.flotilladb.engine.SqlCounters;
 import org.flotilladb.engine.SqlCounters.SqlEvent;
 import org.flotilladb.engine.SqlCounters.StatementKind;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.NodeStatusResponse;
 
 /** Each definition determines a metric for Prometheus, JMX and Micrometer, its rows in {@code FLOTILLA_STATUS()}, and its line in docs/reference.md. */

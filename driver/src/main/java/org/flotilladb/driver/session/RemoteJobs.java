@@ -1,5 +1,6 @@
 package org.flotilladb.driver.session;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
@@ -68,9 +69,9 @@ final class RemoteJobs implements DatabaseJobs, JobInserts {
             return link.call(SessionRequest.newBuilder().setJob(call), SessionLink.Transfers.NONE)
                     .getJob();
         } catch (SQLException e) {
-            KeySpaceException.Kind cancelled = KeySpaceException.Kind.CANCELLED;
+            FailureKind cancelled = FailureKind.CANCELLED;
             throw new KeySpaceException(
-                    cancelled.sqlState().equals(e.getSQLState()) ? cancelled : KeySpaceException.Kind.REFUSED,
+                    cancelled.sqlState().equals(e.getSQLState()) ? cancelled : FailureKind.REFUSED,
                     e.getMessage(),
                     e);
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -19,7 +20,7 @@ class BlockingCallsTest {
     @Test
     void outOfMemoryErrorLeavesOutcomeOfCommitUnknown() {
         KeySpaceException e = assertThrows(KeySpaceException.class, () -> BlockingCalls.awaitOutcome(exhausted));
-        assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, e.kind());
+        assertEquals(FailureKind.UNKNOWN_OUTCOME, e.kind());
     }
 
     @Test
@@ -36,7 +37,7 @@ class BlockingCallsTest {
             });
             Throwable failure =
                     assertThrows(ExecutionException.class, commit::get).getCause();
-            assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, ((KeySpaceException) failure).kind());
+            assertEquals(FailureKind.UNKNOWN_OUTCOME, ((KeySpaceException) failure).kind());
         }
     }
 
@@ -52,13 +53,13 @@ class BlockingCallsTest {
             failed.join();
             KeySpaceException e =
                     assertThrows(KeySpaceException.class, () -> BlockingCalls.awaitOutcome(new CompletableFuture<>()));
-            assertEquals(KeySpaceException.Kind.UNKNOWN_OUTCOME, e.kind());
+            assertEquals(FailureKind.UNKNOWN_OUTCOME, e.kind());
         }
     }
 
     @Test
     void outOfMemoryErrorOfReadIsInternal() {
         KeySpaceException e = assertThrows(KeySpaceException.class, () -> BlockingCalls.await(exhausted));
-        assertEquals(KeySpaceException.Kind.INTERNAL, e.kind());
+        assertEquals(FailureKind.INTERNAL, e.kind());
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.factory;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -81,7 +82,7 @@ public final class DatabaseUsers {
                 writer.commit();
             } catch (KeySpaceException e) {
                 // Another node may store a verifier at the same time. If not, the next login sends one.
-                if (e.kind() != KeySpaceException.Kind.CONFLICT) {
+                if (e.kind() != FailureKind.CONFLICT) {
                     throw e;
                 }
             } finally {

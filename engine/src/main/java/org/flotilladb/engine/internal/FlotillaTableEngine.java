@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
@@ -65,7 +66,7 @@ public final class FlotillaTableEngine implements TableEngine {
             return TableParameter.parse(parameter).table();
         } catch (NumberFormatException e) {
             throw SqlErrorConverter.convert(new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     "The table has the parameter \"" + parameter + "\", which needs a newer release of Flotilla."));
         }
     }

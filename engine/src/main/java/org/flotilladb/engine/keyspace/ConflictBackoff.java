@@ -1,5 +1,6 @@
 package org.flotilladb.engine.keyspace;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
@@ -37,7 +38,7 @@ public final class ConflictBackoff {
     }
 
     /** Matches the errors of these kinds, also as the cause of another. */
-    public static Predicate<Exception> after(KeySpaceException.Kind... kinds) {
+    public static Predicate<Exception> after(FailureKind... kinds) {
         return e -> {
             KeySpaceException cause = Causes.find(e, KeySpaceException.class);
             return cause != null && List.of(kinds).contains(cause.kind());

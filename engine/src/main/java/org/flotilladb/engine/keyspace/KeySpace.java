@@ -1,5 +1,6 @@
 package org.flotilladb.engine.keyspace;
 
+import org.flotilladb.base.RemoteReadReason;
 import java.util.List;
 
 /**

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.keyspace;
 
+import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.RowProgram;
 import java.util.List;
 import java.util.Map;
 
@@ -116,7 +118,7 @@ public interface KeyTransaction {
     }
 
     /**
-     * Like an ascending {@link #scan}, but the nodes that store the rows pass them to a {@link RowEvaluator} and return its results.
+     * Like an ascending {@link #scan}, but the nodes that store the rows pass them to a {@link RowProgram} and return its results.
      * Requires {@link #canEvaluate}.
      *
      * @param limitHint how many rows the program must probably see; 0 if that is unknown

@@ -1,12 +1,13 @@
 package org.flotilladb.engine.keyspace;
 
+import org.flotilladb.base.FailureKind;
 /**
  * The properties of a transaction.
  *
  * @param isolation its isolation level
  * @param explicit true for a transaction of several statements, which locks the rows that it writes; false for a single
  *     statement under autocommit, which runs optimistically and which the caller may run again after a {@link
- *     KeySpaceException.Kind#CONFLICT}
+ *     FailureKind#CONFLICT}
  * @param lockTimeoutMs the maximum time to wait for one lock
  * @param staleness the maximum age of the rows that it reads; null: only the newest rows
  */

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -452,7 +453,7 @@ class BackupTest {
     void restoreRepeatsACommitWithAnUnknownOutcome() throws SQLException {
         run(session, FILL);
         backup();
-        restore(folder, midway(() -> target.cluster.failAfterNextCommit(KeySpaceException.Kind.UNKNOWN_OUTCOME)));
+        restore(folder, midway(() -> target.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME)));
         check(target.session(), "SELECT COUNT(*) FROM T", "2500");
     }
 }

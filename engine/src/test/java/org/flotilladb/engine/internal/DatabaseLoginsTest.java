@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.map;
@@ -95,7 +96,7 @@ class DatabaseLoginsTest {
         SqlSession session = connect(process, "app", "x");
         SqlSession dropping = connect(process, "sa", "secret");
         check(session, "SELECT COUNT(*) FROM T", "0");
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.FULL);
+        fixture.cluster.failNextCommit(FailureKind.FULL);
         fails(dropping, "DROP USER APP");
         check(session, "SELECT COUNT(*) FROM T", "0");
     }
@@ -176,7 +177,7 @@ class DatabaseLoginsTest {
     @Test
     void repeatedDropCompletesInterruptedOne() throws SQLException {
         run(connect(open("shop"), "app", "x"), "CREATE TABLE T(ID INT) AS SELECT 1");
-        fixture.cluster.failAfterNextCommit(KeySpaceException.Kind.UNKNOWN_OUTCOME);
+        fixture.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
         fails(admin, "CALL FLOTILLA_DROP_DATABASE('shop')");
         run(admin, "CALL FLOTILLA_DROP_DATABASE('shop')");
         fixture.cluster.removeDropped();

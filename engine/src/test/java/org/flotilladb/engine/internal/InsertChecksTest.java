@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.run;
@@ -122,7 +123,7 @@ public class InsertChecksTest {
 
     @Test
     void conflictWithoutDuplicateIsRetried() throws SQLException {
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         assertEquals(2, run(here, "INSERT INTO t VALUES (2, 0), (3, 0)"));
         check(there, "SELECT COUNT(*) FROM t", "3");
     }
@@ -147,10 +148,10 @@ public class InsertChecksTest {
         assertEquals(before + 1, fixture.cluster.commits());
         assertEquals(Optional.empty(), together(here, sql, 15, 25));
         assertTrue(here.getAutoCommit());
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         assertEquals(Optional.empty(), together(here, sql, 30, 40));
         assertEquals(before + 1, fixture.cluster.commits());
-        fixture.cluster.failAfterNextCommit(KeySpaceException.Kind.UNKNOWN_OUTCOME);
+        fixture.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
         SQLException unknown = assertThrows(SQLException.class, () -> together(here, sql, 40, 50));
         assertEquals("08007", unknown.getSQLState());
         assertTrue(here.getAutoCommit());

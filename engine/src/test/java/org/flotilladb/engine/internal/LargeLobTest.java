@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -214,7 +215,7 @@ class LargeLobTest {
 
     @Test
     void insertOfLobIsRetriedAfterConflict() throws SQLException {
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         insert(session, 1);
         checkLob(session, "SELECT B FROM T", 1);
         assertEquals(chunks(1), keysAfterCleaning());

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -68,7 +69,7 @@ public class LoadErrorsTest {
                     ? result
                     : delegate(KeyTransaction.class, transaction, (inner, call, given) -> {
                         if (call.getName().equals("get") && fails.get() && Arrays.equals((byte[]) given[0], key)) {
-                            throw new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, "no answer");
+                            throw new KeySpaceException(FailureKind.UNAVAILABLE, "no answer");
                         }
                         return call.invoke(transaction, given);
                     });

@@ -22,7 +22,7 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.memory.MemoryCluster;
 import org.junit.jupiter.api.AfterEach;

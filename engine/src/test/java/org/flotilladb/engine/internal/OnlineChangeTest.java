@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -594,7 +595,7 @@ class OnlineChangeTest {
         });
         // The exception ends the statement like H2's own check for a cancellation.
         Progress.listen(text -> {
-            sql.cluster.failNextCommit(KeySpaceException.Kind.UNAVAILABLE);
+            sql.cluster.failNextCommit(FailureKind.UNAVAILABLE);
             cancels.countDown();
             throw DbException.get(ErrorCode.STATEMENT_WAS_CANCELED);
         });
@@ -613,7 +614,7 @@ class OnlineChangeTest {
         sql.cluster.beforeEachCommit(() -> {
             if (isJobThread()) {
                 assertDoesNotThrow(() -> cancels.await());
-                throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "planned by the test");
+                throw new KeySpaceException(FailureKind.CLOSED, "planned by the test");
             }
         });
         Progress.listen(text -> {
@@ -648,9 +649,9 @@ class OnlineChangeTest {
             boolean isAnnounced = sql.cluster.liveKeysWithPrefix(CatalogKeys.announcement(DATABASE)) > 0;
             int commit = isJobThread() ? commits.incrementAndGet() : 0;
             if (areCommitted && commit > 0 && (isAnnounced || commit <= 3)) {
-                sql.cluster.failAfterNextCommit(KeySpaceException.Kind.UNKNOWN_OUTCOME);
+                sql.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
             } else if (!areCommitted && failing.contains(commit)) {
-                throw new KeySpaceException(KeySpaceException.Kind.UNKNOWN_OUTCOME, "planned by the test");
+                throw new KeySpaceException(FailureKind.UNKNOWN_OUTCOME, "planned by the test");
             }
         });
         String statement = "ALTER TABLE t ADD COLUMN twice INT GENERATED ALWAYS AS (2 * u) UNIQUE";
@@ -709,7 +710,7 @@ class OnlineChangeTest {
             if (isJobThread() && commitsLeft.getAndDecrement() == 0) {
                 victim.get().close();
                 crashed.get().complete(true);
-                throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "crashed");
+                throw new KeySpaceException(FailureKind.CLOSED, "crashed");
             }
         });
         // Only the process that the test chooses may continue the job.

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.run;
@@ -50,7 +51,7 @@ class SecondRunTest {
 
     @Test
     void statementFindsItsVariablesUnchangedAfterAConflict() throws SQLException {
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         run(session, "UPDATE t SET n = SET(@n, @n + 1) + 0 * SET(@new, COALESCE(@new, 0) + 1)");
         check(session, "SELECT n, @n, @new FROM t", "1,3,3;2,3,3;3,3,3");
     }
@@ -58,7 +59,7 @@ class SecondRunTest {
     @Test
     void defaultFindsItsVariableUnchangedAfterAConflict() throws SQLException {
         run(session, "CREATE TABLE lines (id INT PRIMARY KEY, line INT DEFAULT SET(@n, @n + 1))");
-        fixture.cluster.failNextCommit(KeySpaceException.Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         run(session, "INSERT INTO lines (id) VALUES 7");
         check(session, "SELECT line, @n FROM lines", "1,1");
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -14,7 +15,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
-import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -125,7 +125,7 @@ public class TemporaryTableTest {
                 session -> session.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED))) {
             here.setAutoCommit(false);
             run(here, "INSERT INTO X VALUES (1)", "INSERT INTO T VALUES (1)");
-            fixture.cluster.failNextCommit(Kind.CONFLICT);
+            fixture.cluster.failNextCommit(FailureKind.CONFLICT);
             assertEquals(
                     "40001",
                     assertThrows(SQLException.class, () -> commit.of(here)).getSQLState());

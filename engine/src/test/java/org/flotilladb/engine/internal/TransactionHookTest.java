@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.engine.internal.SqlFixture.check;
 import static org.flotilladb.engine.internal.SqlFixture.fails;
 import static org.flotilladb.engine.internal.SqlFixture.query;
@@ -14,7 +15,6 @@ import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import org.flotilladb.engine.SqlSession;
-import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -267,7 +267,7 @@ public class TransactionHookTest {
                 return statement.executeBatch();
             }
         };
-        fixture.cluster.failNextLock(Kind.CONFLICT);
+        fixture.cluster.failNextLock(FailureKind.CONFLICT);
         SQLException e = assertThrows(SQLException.class, () -> session.executeTogether(sql, 2, items));
         assertEquals("40001", e.getSQLState());
         session.commit();
@@ -305,7 +305,7 @@ public class TransactionHookTest {
         run(session, "INSERT INTO T VALUES (1, 'a')");
         Connection h2 = session.connection();
         Savepoint savepoint = h2.setSavepoint();
-        fixture.cluster.failNextCommit(Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         SQLException e = assertThrows(SQLException.class, session::commit);
         assertEquals("40001", e.getSQLState());
         assertThrows(SQLException.class, () -> h2.rollback(savepoint));
@@ -317,27 +317,27 @@ public class TransactionHookTest {
 
     @Test
     void singleStatementIsRetriedAfterConflict() throws SQLException {
-        fixture.cluster.failNextCommit(Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         run(session, "INSERT INTO T VALUES (1, 'a')");
         check(other, "SELECT ID FROM T", "1");
     }
 
     @Test
     void unknownOutcomeIsReportedWithoutRetry() throws SQLException {
-        fixture.cluster.failAfterNextCommit(Kind.UNKNOWN_OUTCOME);
+        fixture.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
         assertEquals("08007", fails(session, "INSERT INTO T VALUES (1, 'a')").getSQLState());
         check(other, "SELECT ID FROM T", "1");
         check(session, "SELECT ID FROM T", "1");
         session.setAutoCommit(false);
         run(session, "INSERT INTO T VALUES (2, 'b')");
-        fixture.cluster.failAfterNextCommit(Kind.UNKNOWN_OUTCOME);
+        fixture.cluster.failAfterNextCommit(FailureKind.UNKNOWN_OUTCOME);
         assertEquals("08007", assertThrows(SQLException.class, session::commit).getSQLState());
     }
 
     @Test
     void everyErrorKindHasItsSqlState() throws SQLException {
-        for (Kind kind : Kind.values()) {
-            if (kind == Kind.CONFLICT || kind == Kind.STALE_SCHEMA || kind == Kind.UNCONFIRMED) {
+        for (FailureKind kind : FailureKind.values()) {
+            if (kind == FailureKind.CONFLICT || kind == FailureKind.STALE_SCHEMA || kind == FailureKind.UNCONFIRMED) {
                 continue;
             }
             fixture.cluster.failNextCommit(kind);
@@ -384,7 +384,7 @@ public class TransactionHookTest {
             check(other, "SELECT * FROM T ORDER BY ID", "1,a;2,b");
             check(other, "SELECT ID FROM T WHERE V = 'b'", "2");
         }
-        fixture.cluster.failNextCommit(Kind.CONFLICT);
+        fixture.cluster.failNextCommit(FailureKind.CONFLICT);
         check(session, "SELECT ID FROM FINAL TABLE (UPDATE T SET V = V || V WHERE ID = 1)", "1");
         check(other, "SELECT V FROM T WHERE ID = 1", "aa");
         assertTrue(session.getAutoCommit());

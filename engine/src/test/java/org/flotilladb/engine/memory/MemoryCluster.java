@@ -1,5 +1,6 @@
 package org.flotilladb.engine.memory;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -97,21 +98,21 @@ public final class MemoryCluster {
         commitListener = listener;
     }
 
-    public void failNextLock(KeySpaceException.Kind kind) {
+    public void failNextLock(FailureKind kind) {
         locks.failNext(kind);
     }
 
     /** Makes the next commit with writes fail without effect. */
-    public void failNextCommit(KeySpaceException.Kind kind) {
+    public void failNextCommit(FailureKind kind) {
         plan(false, kind);
     }
 
     /** Makes the next commit with writes fail after it was applied. */
-    public void failAfterNextCommit(KeySpaceException.Kind kind) {
+    public void failAfterNextCommit(FailureKind kind) {
         plan(true, kind);
     }
 
-    private void plan(boolean afterwards, KeySpaceException.Kind kind) {
+    private void plan(boolean afterwards, FailureKind kind) {
         fault.set(new CommitFault() {
             @Override
             public boolean afterwards() {
@@ -229,7 +230,7 @@ public final class MemoryCluster {
             Version older = found.older;
             if (older == null && found.length > 1) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.INTERNAL,
+                        FailureKind.INTERNAL,
                         "snapshot " + time + " is too old: versions of its key begin at " + found.time);
             }
             found = older;

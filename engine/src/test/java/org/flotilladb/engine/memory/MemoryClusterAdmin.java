@@ -1,5 +1,6 @@
 package org.flotilladb.engine.memory;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -113,7 +114,7 @@ final class MemoryClusterAdmin implements ClusterAdmin {
     @Override
     public long transferLeader(long regionId, long toStoreId) {
         if (regionId == STUBBORN) {
-            throw new KeySpaceException(KeySpaceException.Kind.REFUSED, "Region 99 rejects the transfer.");
+            throw new KeySpaceException(FailureKind.REFUSED, "Region 99 rejects the transfer.");
         }
         recordCommand("lead " + regionId + " on " + Long.toHexString(toStoreId));
         return toStoreId == STORES[0] ? 0 : 7;
@@ -135,7 +136,7 @@ final class MemoryClusterAdmin implements ClusterAdmin {
     @Override
     public RegionCheck check(long regionId) {
         if (regionId == STUBBORN) {
-            throw new KeySpaceException(KeySpaceException.Kind.REFUSED, "There is no Region 99.");
+            throw new KeySpaceException(FailureKind.REFUSED, "There is no Region 99.");
         }
         recordCommand("check " + regionId);
         return new RegionCheck(

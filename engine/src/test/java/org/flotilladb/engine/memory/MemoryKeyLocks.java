@@ -1,5 +1,6 @@
 package org.flotilladb.engine.memory;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,11 +12,11 @@ final class MemoryKeyLocks {
     private final Map<MemoryTransaction, MemoryTransaction> waitsFor = new HashMap<>();
     private long longestWaitMs;
     private long timeouts;
-    private KeySpaceException.Kind nextFailure;
+    private FailureKind nextFailure;
 
     /** Acquires a lock. Returns false if the transaction already holds it. */
     synchronized boolean lock(byte[] key, MemoryTransaction transaction, long waitMs) {
-        KeySpaceException.Kind failure = nextFailure;
+        FailureKind failure = nextFailure;
         nextFailure = null;
         if (failure != null) {
             throw new KeySpaceException(failure, "the test fails this lock");
@@ -33,14 +34,14 @@ final class MemoryKeyLocks {
             }
             for (MemoryTransaction at = owner; at != null; at = waitsFor.get(at)) {
                 if (at == transaction) {
-                    throw new KeySpaceException(KeySpaceException.Kind.CONFLICT, "a deadlock between transactions");
+                    throw new KeySpaceException(FailureKind.CONFLICT, "a deadlock between transactions");
                 }
             }
             long leftMs = (deadlineNs - System.nanoTime()) / 1_000_000L;
             if (leftMs <= 0) {
                 timeouts++;
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.LOCK_TIMEOUT,
+                        FailureKind.LOCK_TIMEOUT,
                         "a row is locked by another transaction for " + waitMs + " ms");
             }
             waitsFor.put(transaction, owner);
@@ -50,7 +51,7 @@ final class MemoryKeyLocks {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.LOCK_TIMEOUT, "interrupted while waiting for a lock", e);
+                        FailureKind.LOCK_TIMEOUT, "interrupted while waiting for a lock", e);
             } finally {
                 waitsFor.remove(transaction);
             }
@@ -61,7 +62,7 @@ final class MemoryKeyLocks {
         return owners.getOrDefault(ByteBuffer.wrap(key), transaction) == transaction;
     }
 
-    synchronized void failNext(KeySpaceException.Kind kind) {
+    synchronized void failNext(FailureKind kind) {
         nextFailure = kind;
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.memory;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -52,7 +53,7 @@ public final class MemoryKeySpace implements KeySpace {
     @Override
     public KeyTransaction begin(TransactionMode mode) {
         if (closed) {
-            throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "the key space is closed");
+            throw new KeySpaceException(FailureKind.CLOSED, "the key space is closed");
         }
         open.incrementAndGet();
         return new MemoryTransaction(this, mode);

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.memory;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -11,7 +12,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.memory.MemoryCluster.Version;
@@ -74,7 +74,7 @@ final class MemoryTransaction implements KeyTransaction {
 
     private void check() {
         if (over) {
-            throw new KeySpaceException(Kind.INTERNAL, "the transaction is used after its end");
+            throw new KeySpaceException(FailureKind.INTERNAL, "the transaction is used after its end");
         }
     }
 
@@ -263,7 +263,7 @@ final class MemoryTransaction implements KeyTransaction {
     public void insert(byte[] key, byte[] value) {
         Write before = writes == null ? null : writes.get(key);
         if (before != null && before.value != null) {
-            throw new KeySpaceException(Kind.INTERNAL, "insert of a key that the transaction itself has written");
+            throw new KeySpaceException(FailureKind.INTERNAL, "insert of a key that the transaction itself has written");
         }
         // After a deletion in this transaction, the insert replaces the old row and is validated like the deletion.
         write(key, value, before == null || before.mustNotExist);
@@ -336,7 +336,7 @@ final class MemoryTransaction implements KeyTransaction {
         }
         Version newest = keySpace.cluster.data.get(key);
         if (newest != null && newest.time > at && mode.isolation() != TransactionMode.Isolation.READ_COMMITTED) {
-            throw new KeySpaceException(Kind.CONFLICT, "a locked row has changed since the transaction began");
+            throw new KeySpaceException(FailureKind.CONFLICT, "a locked row has changed since the transaction began");
         }
         return newest == null ? null : newest.value;
     }
@@ -349,7 +349,7 @@ final class MemoryTransaction implements KeyTransaction {
             for (byte[] key : keys) {
                 Version newest = keySpace.cluster.data.get(key);
                 if (!keySpace.cluster.locks.isFreeFor(key, this) || (newest != null && newest.time > at)) {
-                    throw new KeySpaceException(Kind.UNCONFIRMED, "a key of the group is locked or has changed");
+                    throw new KeySpaceException(FailureKind.UNCONFIRMED, "a key of the group is locked or has changed");
                 }
             }
             keys.forEach(key -> lock(key, 0));
@@ -378,7 +378,7 @@ final class MemoryTransaction implements KeyTransaction {
                 lockedNew.add(key);
             }
             if (conflicts) {
-                throw new KeySpaceException(Kind.CONFLICT, "a key to be inserted has changed since the start");
+                throw new KeySpaceException(FailureKind.CONFLICT, "a key to be inserted has changed since the start");
             }
         }
         return new NewKeys(existing, foundNewer);
@@ -436,25 +436,25 @@ final class MemoryTransaction implements KeyTransaction {
             Long sharedTime = keySpace.cluster.sharedTimes.get(key);
             if (sharedTime != null && sharedTime > write.readTime) {
                 throw new KeySpaceException(
-                        Kind.CONFLICT, "a transaction with a shared lock on a key to be written has committed");
+                        FailureKind.CONFLICT, "a transaction with a shared lock on a key to be written has committed");
             }
             Version newest = keySpace.cluster.data.get(key);
             if (newest == null) {
                 return;
             }
             if (write.mustNotExist && newest.value != null) {
-                throw new KeySpaceException(Kind.CONFLICT, "a key to be inserted exists by now");
+                throw new KeySpaceException(FailureKind.CONFLICT, "a key to be inserted exists by now");
             }
             boolean lockedBefore = mode.isolation() == TransactionMode.Isolation.READ_COMMITTED
                     && write.readTime > keySpace.cluster.locksLostAt()
                     && holds(key);
             if (newest.time > write.readTime && !lockedBefore) {
-                throw new KeySpaceException(Kind.CONFLICT, "a key was written by another transaction");
+                throw new KeySpaceException(FailureKind.CONFLICT, "a key was written by another transaction");
             }
         });
         plans.forEach((prefix, plan) -> {
             if (keySpace.cluster.isBehindFence(prefix, plan.time)) {
-                throw new KeySpaceException(Kind.CONFLICT, "a fence was raised after the write was planned");
+                throw new KeySpaceException(FailureKind.CONFLICT, "a fence was raised after the write was planned");
             }
         });
         if (reads != null) {
@@ -464,7 +464,7 @@ final class MemoryTransaction implements KeyTransaction {
             shared.forEach((key, readTime) -> {
                 Version newest = keySpace.cluster.data.get(key);
                 if (newest != null && newest.time > readTime) {
-                    throw new KeySpaceException(Kind.CONFLICT, "a referenced key was written by another transaction");
+                    throw new KeySpaceException(FailureKind.CONFLICT, "a referenced key was written by another transaction");
                 }
             });
         }
@@ -477,7 +477,7 @@ final class MemoryTransaction implements KeyTransaction {
         }
         for (Version newest : rows.values()) {
             if (newest.time > time) {
-                throw new KeySpaceException(Kind.CONFLICT, "what was read was changed by another transaction");
+                throw new KeySpaceException(FailureKind.CONFLICT, "what was read was changed by another transaction");
             }
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
@@ -118,7 +119,7 @@ public final class CommitMarkers {
     private CompletableFuture<Boolean> isCommitted(CommitMarker marker, long deadlineNs, RetryBackoff backoff) {
         if (regions.nowNs() > deadlineNs) {
             return CompletableFuture.failedFuture(new ClientException(
-                    ClientException.Kind.UNAVAILABLE, "transaction " + marker.startTs + " has not ended in time"));
+                    FailureKind.UNAVAILABLE, "transaction " + marker.startTs + " has not ended in time"));
         }
         // Without the present time no lock expires. The marker need not be the primary, which alone may decide that.
         return client.resolver()

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.ClusterVersion;
@@ -36,7 +37,7 @@ public final class CompactionClient {
         return client.placement().timestamp().thenCompose(timestamp -> {
             if (client.placement().clusterVersion() < ClusterVersion.COMPACTION) {
                 throw new ClientException(
-                        ClientException.Kind.REFUSED,
+                        FailureKind.REFUSED,
                         "The cluster cannot compact on request yet: upgrade all its nodes, or wait some seconds if they"
                                 + " have just started.");
             }
@@ -80,7 +81,7 @@ public final class CompactionClient {
             RegionError error = response.getError();
             CompactStoreResponse state = response.getCompactStore();
             if (error.hasChangeRefused() || !state.getFailure().isEmpty()) {
-                fail(ClientException.Kind.REFUSED, error.getMessage() + state.getFailure());
+                fail(FailureKind.REFUSED, error.getMessage() + state.getFailure());
             } else if (response.hasError()) {
                 retry(error.getMessage());
             } else if (state.getDone()) {
@@ -94,7 +95,7 @@ public final class CompactionClient {
         @Override
         public void onFailure(MessageTransport.Failure failure) {
             if (failure.kind() == MessageTransport.Failure.Kind.CLOSED) {
-                fail(ClientException.Kind.CLOSED, failure.message());
+                fail(FailureKind.CLOSED, failure.message());
             } else {
                 retry(failure.message());
             }
@@ -102,7 +103,7 @@ public final class CompactionClient {
 
         private void retry(String why) {
             if (client.nowNs() > deadlineNs) {
-                fail(ClientException.Kind.UNAVAILABLE, why + "; check this node and compact again");
+                fail(FailureKind.UNAVAILABLE, why + "; check this node and compact again");
             } else {
                 client.environment().scheduler().schedule(POLL_NS, () -> {
                     var unused = send();
@@ -110,7 +111,7 @@ public final class CompactionClient {
             }
         }
 
-        private void fail(ClientException.Kind kind, String why) {
+        private void fail(FailureKind kind, String why) {
             done.completeExceptionally(
                     new ClientException(kind, "The Store at " + address + " was not compacted: " + why + "."));
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import org.flotilladb.base.FailureKind;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CheckRegionRequest;
 import org.flotilladb.proto.CheckRegionResponse;
@@ -42,7 +43,7 @@ public final class ConsistencyCheckClient {
                 .thenCompose(found -> {
                     if (!found.getFindRegion().hasRoute()) {
                         return CompletableFuture.failedFuture(new ClientException(
-                                ClientException.Kind.REFUSED,
+                                FailureKind.REFUSED,
                                 "There is no Region " + regionId + ": see the list of Regions for valid ids."));
                     }
                     return requestCheck(

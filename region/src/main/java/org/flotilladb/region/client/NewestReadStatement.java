@@ -11,7 +11,7 @@ import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
 
 /**
@@ -56,13 +56,13 @@ public final class NewestReadStatement {
      *
      * @return null if the reads have started; otherwise the statement is unchanged
      */
-    public ReadObstacle begin(byte[] key, boolean steady, StaleReads session) {
+    public RemoteReadReason begin(byte[] key, boolean steady, StaleReads session) {
         LocalNode local = transaction.readCommitted() ? client.environment().local() : null;
         if (local == null) {
-            return ReadObstacle.NO_NODE;
+            return RemoteReadReason.NO_NODE;
         }
         NewestRows opened = local.newest(key, steady, session);
-        ReadObstacle obstacle = opened.obstacle();
+        RemoteReadReason obstacle = opened.obstacle();
         if (obstacle != null) {
             opened.close();
             return obstacle;
@@ -118,7 +118,7 @@ public final class NewestReadStatement {
     /** Completes on any thread, with true if the caller may repeat a read that has failed with READ_AGAIN. */
     public CompletableFuture<Boolean> awaitRetry() {
         NewestRows now = rows;
-        if (now != null && now.obstacle() == ReadObstacle.ROW_LOCKED) {
+        if (now != null && now.obstacle() == RemoteReadReason.ROW_LOCKED) {
             deferred().send();
         }
         return now == null ? CompletableFuture.completedFuture(false) : now.awaitRetry();
@@ -185,6 +185,6 @@ public final class NewestReadStatement {
 
     private <T> CompletableFuture<T> notServed() {
         NewestRows now = rows;
-        return CompletableFuture.failedFuture(new ClientException(now == null ? ReadObstacle.NO_NODE : now.obstacle()));
+        return CompletableFuture.failedFuture(new ClientException(now == null ? RemoteReadReason.NO_NODE : now.obstacle()));
     }
 }

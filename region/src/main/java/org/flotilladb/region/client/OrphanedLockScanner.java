@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +98,7 @@ public final class OrphanedLockScanner {
                         : CompletableFuture.completedFuture(primary))
                 .exceptionally(failure -> {
                     ClientException why = ClientException.of(failure);
-                    if (why.kind() == ClientException.Kind.TOO_OLD) {
+                    if (why.kind() == FailureKind.TOO_OLD) {
                         return null;
                     }
                     throw why;

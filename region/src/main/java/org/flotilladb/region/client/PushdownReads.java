@@ -16,7 +16,7 @@ import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalReads.Page;
 
 /**
- * The requests of one scan for which the Stores run a {@link org.flotilladb.region.runtime.RowProgram} or look up rows. Several
+ * The requests of one scan for which the Stores run a {@link org.flotilladb.base.RowProgram} or look up rows. Several
  * requests may be in progress, and they change no state of the transaction. Used by the thread of the transaction's caller.
  */
 public final class PushdownReads {

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -176,12 +177,12 @@ final class TransactionLocks {
         attempt.ifUnchanged = true;
         run(attempt);
         return attempt.result.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                ClientException.of(failure).kind() == ClientException.Kind.LOCK_TIMEOUT ? contended() : failure));
+                ClientException.of(failure).kind() == FailureKind.LOCK_TIMEOUT ? contended() : failure));
     }
 
     private static ClientException contended() {
         return new ClientException(
-                ClientException.Kind.UNCONFIRMED, "another transaction has locked or changed a row of the statement");
+                FailureKind.UNCONFIRMED, "another transaction has locked or changed a row of the statement");
     }
 
     /** Whether a lock may return a row that is newer than the timestamp of its request. */
@@ -425,12 +426,12 @@ final class TransactionLocks {
             }
             if (!error.getAborted().isEmpty()) {
                 return CompletableFuture.failedFuture(new ClientException(
-                        ClientException.Kind.CONFLICT,
+                        FailureKind.CONFLICT,
                         "The transaction was aborted, run it again: " + error.getAborted() + "."));
             }
             if (!error.getRefused().isEmpty()) {
                 return CompletableFuture.failedFuture(
-                        new ClientException(ClientException.Kind.STALE_SCHEMA, error.getRefused()));
+                        new ClientException(FailureKind.STALE_SCHEMA, error.getRefused()));
             }
             if (error.hasLocked()) {
                 return resolveLock(attempt, forUpdateTs, error.getLocked());

@@ -1,5 +1,6 @@
 package org.flotilladb.region.runtime;
 
+import org.flotilladb.base.RemoteReadReason;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.runtime.LocalReads.Page;
@@ -29,7 +30,7 @@ public interface NewestRows extends AutoCloseable {
     Page scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes);
 
     /** Why reads are not served; null while they are. */
-    ReadObstacle obstacle();
+    RemoteReadReason obstacle();
 
     /**
      * Waits for the end of the obstacle, for a fraction of a second at most. Completes on any thread, with true if the

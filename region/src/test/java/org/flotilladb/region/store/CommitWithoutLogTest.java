@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -65,7 +66,7 @@ class CommitWithoutLogTest {
         update();
         CompletionException failure = assertThrows(CompletionException.class, () -> read(past, LEFT));
         assertEquals(
-                ClientException.Kind.TOO_OLD,
+                FailureKind.TOO_OLD,
                 assertInstanceOf(ClientException.class, failure.getCause()).kind());
     }
 

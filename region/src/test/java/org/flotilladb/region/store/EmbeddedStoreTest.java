@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -121,7 +122,7 @@ class EmbeddedStoreTest {
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> two.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
             assertEquals("one", text(db.client.begin(false).get(bytes("k")).join()));
         }
     }
@@ -182,7 +183,7 @@ class EmbeddedStoreTest {
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> four.lock(bytes("k"), 1).join());
             assertEquals(
-                    ClientException.Kind.LOCK_TIMEOUT,
+                    FailureKind.LOCK_TIMEOUT,
                     ClientException.of(failure).kind());
             three.rollback();
             assertArrayEquals(bytes("3"), four.lock(bytes("k"), 1000).join());
@@ -203,7 +204,7 @@ class EmbeddedStoreTest {
                     CompletionException.class,
                     () -> two.lock(bytes("a"), 60_000).join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
             two.rollback();
             waiting.join();
             one.rollback();
@@ -224,7 +225,7 @@ class EmbeddedStoreTest {
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> two.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -248,7 +249,7 @@ class EmbeddedStoreTest {
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> writer.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -315,7 +316,7 @@ class EmbeddedStoreTest {
                 }
             }
             assertTrue(full != null, written + " bytes were written to a full disk");
-            assertEquals(ClientException.Kind.FULL, full.kind(), full.toString());
+            assertEquals(FailureKind.FULL, full.kind(), full.toString());
             usable.set(Long.MAX_VALUE);
         }
     }
@@ -405,7 +406,7 @@ class EmbeddedStoreTest {
     void deletionFailsIfMostOfTheReserveStaysUsed() {
         CompletionException failure =
                 assertThrows(CompletionException.class, () -> deleteWhileSpaceIsShort(Long.MAX_VALUE));
-        assertEquals(ClientException.Kind.FULL, ClientException.of(failure).kind());
+        assertEquals(FailureKind.FULL, ClientException.of(failure).kind());
     }
 
     /** The key is so long that each attempt makes the Store measure its disk. */

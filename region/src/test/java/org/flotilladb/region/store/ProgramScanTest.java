@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.base.FailureKind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -17,7 +18,7 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.read.PushdownPage;
-import org.flotilladb.region.runtime.RowProgram;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;
@@ -150,7 +151,7 @@ class ProgramScanTest {
         try (EmbeddedStore db = open(SETTINGS, 10)) {
             CompletionException failure = assertThrows(CompletionException.class, () -> evaluate(db, 0, new byte[0]));
 
-            assertEquals(ClientException.Kind.REFUSED, ((ClientException) failure.getCause()).kind());
+            assertEquals(FailureKind.REFUSED, ((ClientException) failure.getCause()).kind());
             assertArrayEquals(number(10), evaluate(db, 0, number(99)).result());
             assertNull(db.store.failure());
         }

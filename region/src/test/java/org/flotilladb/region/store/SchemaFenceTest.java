@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -36,7 +37,7 @@ class SchemaFenceTest {
                 CompletionException failure = assertThrows(
                         CompletionException.class, () -> late.commit().join());
                 assertEquals(
-                        ClientException.Kind.CONFLICT,
+                        FailureKind.CONFLICT,
                         ClientException.of(failure).kind());
                 other.commit().join();
                 planned(db, "t/", row).commit().join();
@@ -73,7 +74,7 @@ class SchemaFenceTest {
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> late.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
             undone.commit().join();
         }
     }
@@ -93,7 +94,7 @@ class SchemaFenceTest {
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> locker.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -111,7 +112,7 @@ class SchemaFenceTest {
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> fenced.commit().join());
             assertEquals(
-                    ClientException.Kind.CONFLICT, ClientException.of(failure).kind());
+                    FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -142,7 +143,7 @@ class SchemaFenceTest {
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> late.lock(bytes("t/x"), 0).join());
             assertEquals(
-                    ClientException.Kind.STALE_SCHEMA,
+                    FailureKind.STALE_SCHEMA,
                     ClientException.of(failure).kind());
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +167,7 @@ final class ApplicationNode implements EmbeddedNode {
         return cause == null
                 ? null
                 : new ClientException(
-                        ClientException.Kind.CLOSED,
+                        FailureKind.CLOSED,
                         cause + " This connection is closed; a new one starts the node again.");
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.function.Supplier;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -30,7 +31,7 @@ final class NodeKeySpace implements Supplier<KeySpace>, AutoCloseable {
     public synchronized KeySpace get() {
         if (keySpace == null) {
             if (closed) {
-                throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "The node has stopped.");
+                throw new KeySpaceException(FailureKind.CLOSED, "The node has stopped.");
             }
             clients = new InProcessClients(node, address);
             keySpace = clients.keySpace(clients.connect(peers, timeoutMs), () -> null);

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node;
 
+import org.flotilladb.engine.factory.RowPrograms;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -236,7 +237,7 @@ public final class ServerNode implements AutoCloseable {
                                     .withPeerThread(threads::readsPeers))
                             .withBackground(background)
                             .withProcessorPercent(keep(new ProcessorMonitor(background))::percent)
-                            .withRowPrograms(SqlRowProgram::load)
+                            .withRowPrograms(RowPrograms::of)
                             .withFoundingByAll()
                             .withSplits(options.splits())
                             .withBlocks(MemoryBudget.BLOCKS)

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -133,7 +134,7 @@ final class DroppedTables {
 
     private static boolean isTooOld(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ClientException known && known.kind() == ClientException.Kind.TOO_OLD;
+        return cause instanceof ClientException known && known.kind() == FailureKind.TOO_OLD;
     }
 
     private CompletableFuture<Integer> rows(Transaction reader, Table table) {

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -106,7 +107,7 @@ class AsyncCommitLocksTest {
         CompletionException failure = assertThrows(
                 CompletionException.class, () -> cluster.done(other.begin(true).lock(bytes("a"), TTL_MS / 5)));
         assertEquals(
-                ClientException.Kind.LOCK_TIMEOUT, ClientException.of(failure).kind());
+                FailureKind.LOCK_TIMEOUT, ClientException.of(failure).kind());
         assertEquals(0, prewrite("z").getErrorsCount());
         assertBoth("new");
     }

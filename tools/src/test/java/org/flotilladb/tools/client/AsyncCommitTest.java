@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.store.common.StoreCounter;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -102,7 +103,7 @@ class AsyncCommitTest {
         Transaction newer = client.begin(false);
         newer.put(bytes("z"), bytes("newer"));
         cluster.done(newer.commit());
-        assertEquals(ClientException.Kind.CONFLICT, failureOf(transaction.commit()));
+        assertEquals(FailureKind.CONFLICT, failureOf(transaction.commit()));
         assertEquals(List.of(), cluster.lockedKeys());
         assertEquals(List.of("none", "newer"), readBoth());
     }
@@ -118,7 +119,7 @@ class AsyncCommitTest {
     void clientPreventsLostPrewriteBeforeItReportsFailure() {
         cluster.losesRequest = AsyncCommitTest::prewritesSecondary;
         assertEquals(
-                ClientException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 failureOf(writeBoth(client.begin(false)).commit()));
         RegionRequest late = cluster.requests.stream()
                 .filter(AsyncCommitTest::prewritesSecondary)
@@ -133,7 +134,7 @@ class AsyncCommitTest {
     void clientLeavesTheLocksIfTheOutcomeIsUnknown() {
         cluster.losesResponse = request -> prewritesSecondary(request) || request.hasCheckStatus();
         assertEquals(
-                ClientException.Kind.UNKNOWN_OUTCOME,
+                FailureKind.UNKNOWN_OUTCOME,
                 failureOf(writeBoth(client.begin(false)).commit()));
         assertTrue(cluster.requests.stream().noneMatch(RegionRequest::hasRollback));
         cluster.losesResponse = request -> false;
@@ -244,7 +245,7 @@ class AsyncCommitTest {
                 .toList();
     }
 
-    private ClientException.Kind failureOf(CompletableFuture<Void> commit) {
+    private FailureKind failureOf(CompletableFuture<Void> commit) {
         return ClientException.of(assertThrows(CompletionException.class, () -> cluster.done(commit)))
                 .kind();
     }

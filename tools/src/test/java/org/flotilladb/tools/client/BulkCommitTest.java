@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.store.common.StoreCounter;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -49,7 +50,7 @@ class BulkCommitTest {
         Transaction newer = client.begin(false);
         newer.delete(bytes(key));
         cluster.done(newer.commit());
-        assertEquals(ClientException.Kind.CONFLICT, failureOf(load.commit()));
+        assertEquals(FailureKind.CONFLICT, failureOf(load.commit()));
         assertEquals(List.of(), cluster.lockedKeys());
         assertEquals(NONE, read(client.begin(false)));
     }
@@ -207,7 +208,7 @@ class BulkCommitTest {
                         + request.getPrewrite().getMutationsCount();
     }
 
-    private ClientException.Kind failureOf(CompletableFuture<Void> commit) {
+    private FailureKind failureOf(CompletableFuture<Void> commit) {
         return ClientException.of(assertThrows(CompletionException.class, () -> cluster.done(commit)))
                 .kind();
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -39,7 +40,7 @@ class CommitDeadlineTest {
         "1, closed, UNKNOWN_OUTCOME",
         "2, closed, CLOSED",
     })
-    void commitEndsWithinTimeout(int regions, String stores, ClientException.Kind expected) {
+    void commitEndsWithinTimeout(int regions, String stores, FailureKind expected) {
         UnresponsiveStores cluster = new UnresponsiveStores(stores);
         SimTime time = cluster.time;
         TransactionClient client = cluster.client(TIMEOUT_MS);

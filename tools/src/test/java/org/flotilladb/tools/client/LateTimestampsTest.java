@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,7 +17,6 @@ import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.client.common.ClientException.Kind;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,7 +46,7 @@ class LateTimestampsTest {
         write(A, "new");
         late.put(B, MINE);
         late.put(bytes(written), MINE);
-        assertFails(Kind.UNCONFIRMED, late.commit());
+        assertFails(FailureKind.UNCONFIRMED, late.commit());
         assertNull(read(B));
     }
 
@@ -57,7 +57,7 @@ class LateTimestampsTest {
                 1, store.done(late.scan(A, bytes("c"), false, 10, 1000)).rows().size());
         write(B, "new");
         late.put(A, MINE);
-        assertFails(Kind.UNCONFIRMED, late.commit());
+        assertFails(FailureKind.UNCONFIRMED, late.commit());
     }
 
     @ParameterizedTest
@@ -67,7 +67,7 @@ class LateTimestampsTest {
         store.done(store.client().placement().raiseCatalogEpoch());
         late.put(B, MINE);
         late.put(bytes(written), MINE);
-        assertFails(Kind.UNCONFIRMED, late.commit());
+        assertFails(FailureKind.UNCONFIRMED, late.commit());
     }
 
     @ParameterizedTest
@@ -159,7 +159,7 @@ class LateTimestampsTest {
         } else {
             store.done(client.begin(true).lock(Z, 0));
         }
-        assertFails(Kind.UNCONFIRMED, transaction.lockUnchanged(List.of(A, Z)));
+        assertFails(FailureKind.UNCONFIRMED, transaction.lockUnchanged(List.of(A, Z)));
         assertFalse(transaction.hasWrites());
         assertArrayEquals(bytes("old"), store.done(client.begin(true).lock(A, 0)));
     }
@@ -167,7 +167,7 @@ class LateTimestampsTest {
     @Test
     void groupKeepsOthersFromItsRows() {
         store.done(client.begin(true).lockUnchanged(List.of(A, Z)));
-        assertFails(Kind.LOCK_TIMEOUT, client.begin(true).lock(Z, 0));
+        assertFails(FailureKind.LOCK_TIMEOUT, client.begin(true).lock(Z, 0));
     }
 
     private Transaction begin() {
@@ -187,7 +187,7 @@ class LateTimestampsTest {
         return store.done(client.begin(true).get(key));
     }
 
-    private void assertFails(Kind kind, CompletableFuture<?> call) {
+    private void assertFails(FailureKind kind, CompletableFuture<?> call) {
         assertEquals(
                 kind,
                 ClientException.of(assertThrows(CompletionException.class, () -> store.done(call)))

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,7 +45,7 @@ class ReadDeadlineTest {
         }
         assertTrue(result.isDone(), "the read has not completed in time");
         CompletionException thrown = assertThrows(CompletionException.class, result::join);
-        assertEquals(ClientException.Kind.UNAVAILABLE, ((ClientException) thrown.getCause()).kind());
+        assertEquals(FailureKind.UNAVAILABLE, ((ClientException) thrown.getCause()).kind());
     }
 
     /** A cluster that is lost after the client has received a timestamp and the route of its key. */

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -41,7 +42,7 @@ class SharedLocksTest {
         parent.delete(PARENT);
         CompletionException refused =
                 assertThrows(CompletionException.class, () -> cluster.done(parent.commit()), "a child row exists");
-        assertEquals(ClientException.Kind.CONFLICT, ((ClientException) refused.getCause()).kind());
+        assertEquals(FailureKind.CONFLICT, ((ClientException) refused.getCause()).kind());
     }
 
     private Transaction child(String row) {

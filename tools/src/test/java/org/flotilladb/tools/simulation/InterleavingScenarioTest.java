@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -59,7 +60,7 @@ class InterleavingScenarioTest {
         done(transaction.commit());
     }
 
-    private ClientException.Kind failure(CompletableFuture<?> future) {
+    private FailureKind failure(CompletableFuture<?> future) {
         world.await("the operation is complete", LIMIT_MS, future.handle((value, failure) -> null));
         try {
             future.join();
@@ -175,7 +176,7 @@ class InterleavingScenarioTest {
         Transaction third = one.begin(true);
         assertNull(failure(third.lock(LEFT, 0)));
         third.rollback();
-        assertEquals(ClientException.Kind.LOCK_TIMEOUT, failure(waiting));
+        assertEquals(FailureKind.LOCK_TIMEOUT, failure(waiting));
     }
 
     @Test
@@ -183,7 +184,7 @@ class InterleavingScenarioTest {
         Transaction stale = one.begin(false);
         done(stale.lock(RIGHT, 1000));
         commit(put(two.begin(false), "2", LEFT));
-        assertEquals(ClientException.Kind.CONFLICT, failure(stale.lock(LEFT, 1000)));
+        assertEquals(FailureKind.CONFLICT, failure(stale.lock(LEFT, 1000)));
         stale.rollback();
         pass(100);
         assertNull(failure(two.begin(true).lock(LEFT, 0)));
@@ -210,7 +211,7 @@ class InterleavingScenarioTest {
         long before = MvccKeys.commitTs(newest(LEFT).key());
         CompletableFuture<Void> committed = transaction.commit();
         world.servers().forEach(server -> world.network().cut(server.address(), "client1"));
-        assertEquals(ClientException.Kind.UNKNOWN_OUTCOME, failure(committed));
+        assertEquals(FailureKind.UNKNOWN_OUTCOME, failure(committed));
         assertTrue(MvccKeys.commitTs(newest(LEFT).key()) > before, "the request was to arrive, and did not");
     }
 
@@ -240,7 +241,7 @@ class InterleavingScenarioTest {
         assertEquals(2, small.size());
         full(small, true);
         assertEquals(
-                ClientException.Kind.FULL,
+                FailureKind.FULL,
                 failure(put(one.begin(false), "1", LEFT).commit()));
         assertEquals("0", read(two, LEFT));
         Transaction removing = one.begin(false);

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -77,7 +78,7 @@ class LastingLocksScenarioTest extends ReadScenario {
     }
 
     /** Null after a success. */
-    private ClientException.Kind outcome(CompletableFuture<?> future) {
+    private FailureKind outcome(CompletableFuture<?> future) {
         await("the operation is complete", future::isDone);
         return future.handle((done, failure) ->
                         failure == null ? null : ClientException.of(failure).kind())
@@ -109,10 +110,10 @@ class LastingLocksScenarioTest extends ReadScenario {
 
     private boolean isFree(byte[] key) {
         Transaction other = rival.begin(true);
-        ClientException.Kind failure = outcome(other.lock(key, 0));
+        FailureKind failure = outcome(other.lock(key, 0));
         other.rollback();
         pass(5);
-        assertTrue(failure == null || failure == ClientException.Kind.LOCK_TIMEOUT, () -> "" + failure);
+        assertTrue(failure == null || failure == FailureKind.LOCK_TIMEOUT, () -> "" + failure);
         return failure == null;
     }
 
@@ -364,13 +365,13 @@ class LastingLocksScenarioTest extends ReadScenario {
     void nothingCommitsAfterLeaseUntilHolderHasEnded() {
         Transaction holder = holderBeyondItsLease();
         Transaction begun = joined();
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(work(joined(), OTHER_THREAD)));
+        assertEquals(FailureKind.LOCK_LOST, outcome(work(joined(), OTHER_THREAD)));
         Transaction inTwoRegions = joined();
         inTwoRegions.put(BEFORE_LOCK, WorkloadKeys.bytes("1"));
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(work(inTwoRegions, THREAD)));
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(holder.commit()));
+        assertEquals(FailureKind.LOCK_LOST, outcome(work(inTwoRegions, THREAD)));
+        assertEquals(FailureKind.LOCK_LOST, outcome(holder.commit()));
         pass(100);
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(work(begun, OTHER_THREAD)));
+        assertEquals(FailureKind.LOCK_LOST, outcome(work(begun, OTHER_THREAD)));
         assertNull(outcome(work(joined(), THREAD)));
     }
 
@@ -380,9 +381,9 @@ class LastingLocksScenarioTest extends ReadScenario {
         Transaction early = joined();
         Transaction late = joined();
         holder.rollback();
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(work(early, THREAD)));
+        assertEquals(FailureKind.LOCK_LOST, outcome(work(early, THREAD)));
         pass(100);
-        assertEquals(ClientException.Kind.LOCK_LOST, outcome(work(late, THREAD)));
+        assertEquals(FailureKind.LOCK_LOST, outcome(work(late, THREAD)));
         assertNull(outcome(work(joined(), THREAD)));
     }
 
@@ -407,7 +408,7 @@ class LastingLocksScenarioTest extends ReadScenario {
         assertNotNull(outcome(commit));
     }
 
-    private ClientException.Kind workAfterCrashOfLeader(boolean isTaken, String... bugs) {
+    private FailureKind workAfterCrashOfLeader(boolean isTaken, String... bugs) {
         form(bugs);
         forUpdate();
         cutOffProcess();
@@ -425,7 +426,7 @@ class LastingLocksScenarioTest extends ReadScenario {
     void lockWithoutCopyIsLostOnlyIfAnotherHasHadIt() {
         assertNull(workAfterCrashOfLeader(false));
         assertFalse(isFree(LOCK));
-        assertEquals(ClientException.Kind.LOCK_LOST, workAfterCrashOfLeader(true));
+        assertEquals(FailureKind.LOCK_LOST, workAfterCrashOfLeader(true));
         assertNull(workAfterCrashOfLeader(true, "lock-history-unseen"));
         assertNull(workAfterCrashOfLeader(true, "guard-not-copied"));
     }
@@ -437,7 +438,7 @@ class LastingLocksScenarioTest extends ReadScenario {
         holder.join(client.newGuards());
         assertNull(outcome(holder.lockForUpdate(LOCK, 0, THREAD)));
         assertNull(outcome(holder.copyGuardLocks()));
-        Supplier<ClientException.Kind> work = () -> {
+        Supplier<FailureKind> work = () -> {
             Transaction other = joined();
             other.relyOn(() -> CompletableFuture.completedFuture(List.of(holder.startTs())));
             return outcome(work(other, THREAD));

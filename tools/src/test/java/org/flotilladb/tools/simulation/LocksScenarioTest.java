@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -145,7 +146,7 @@ class LocksScenarioTest {
     private void assertDeadlock(Transaction youngest, CompletableFuture<?> wait, List<Transaction> cycle) {
         long beganNs = world.time().nowNs();
         ClientException why = failure(wait);
-        assertEquals(ClientException.Kind.CONFLICT, why.kind(), why.getMessage());
+        assertEquals(FailureKind.CONFLICT, why.kind(), why.getMessage());
         for (Transaction member : cycle) {
             assertTrue(why.getMessage().contains(String.valueOf(member.startTs())), why.getMessage());
         }
@@ -209,7 +210,7 @@ class LocksScenarioTest {
         // Its Store still leads its Regions: only the Placement Driver's connection to the two other nodes is cut.
         leader.node().pause(1500 * MS);
         ClientException why = failure(young);
-        assertEquals(ClientException.Kind.CONFLICT, why.kind(), why.getMessage());
+        assertEquals(FailureKind.CONFLICT, why.kind(), why.getMessage());
         both.get(1).rollback();
         done(old);
         both.get(0).rollback();
@@ -229,7 +230,7 @@ class LocksScenarioTest {
         CompletableFuture<byte[]> lock = locker.lock(RIGHT, WAIT_MS);
         long beganNs = world.time().nowNs();
         ClientException why = failure(commit);
-        assertEquals(ClientException.Kind.CONFLICT, why.kind(), why.getMessage());
+        assertEquals(FailureKind.CONFLICT, why.kind(), why.getMessage());
         assertTrue(why.getMessage().contains("Deadlock"), why.getMessage());
         done(lock);
         assertTrue(world.time().nowNs() - beganNs < 2 * SOON_MS * MS);
@@ -322,7 +323,7 @@ class LocksScenarioTest {
         alone.put(LEFT, WorkloadKeys.bytes("alone"));
         ClientException refused = failure(alone.commit());
         // The key may have been locked by another transaction since this one began.
-        assertTrue(refused == null || refused.kind() == ClientException.Kind.CONFLICT, () -> "" + refused);
+        assertTrue(refused == null || refused.kind() == FailureKind.CONFLICT, () -> "" + refused);
         long tookMs = (world.time().nowNs() - beganNs) / MS;
         over.set(true);
         assertTrue(tookMs < SOON_MS, "it took " + tookMs + " ms of virtual time");
@@ -335,7 +336,7 @@ class LocksScenarioTest {
         Transaction waiter = two.begin(true);
         long beganNs = world.time().nowNs();
         assertEquals(
-                ClientException.Kind.LOCK_TIMEOUT,
+                FailureKind.LOCK_TIMEOUT,
                 failure(waiter.lock(LEFT, 700)).kind());
         long tookMs = (world.time().nowNs() - beganNs) / MS;
         assertTrue(tookMs >= 700 && tookMs < 900, tookMs + " ms");
@@ -426,7 +427,7 @@ class LocksScenarioTest {
         Transaction hurried = two.begin(false);
         hurried.put(LEFT, WorkloadKeys.bytes("hurried"));
         assertEquals(
-                ClientException.Kind.LOCK_TIMEOUT, failure(hurried.commit(700)).kind());
+                FailureKind.LOCK_TIMEOUT, failure(hurried.commit(700)).kind());
         long tookMs = (world.time().nowNs() - beganNs) / MS;
         assertTrue(tookMs >= 700 && tookMs < 1500, tookMs + " ms");
         Transaction patient = two.begin(false);
@@ -474,7 +475,7 @@ class LocksScenarioTest {
         pass(300);
         Transaction hurried = one.begin(true);
         assertEquals(
-                ClientException.Kind.LOCK_TIMEOUT,
+                FailureKind.LOCK_TIMEOUT,
                 failure(hurried.lock(RIGHT, 0)).kind());
         world.clients().get(1).node().crash();
         pass(world.lockTtlMs() + 500);
@@ -506,7 +507,7 @@ class LocksScenarioTest {
         done(other.commit());
         // It writes only another row, but its decision depends on the locked one.
         holder.put(RIGHT, WorkloadKeys.bytes("1"));
-        assertEquals(ClientException.Kind.CONFLICT, failure(holder.commit()).kind());
+        assertEquals(FailureKind.CONFLICT, failure(holder.commit()).kind());
         assertNull(done(one.begin(true).get(RIGHT)));
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +159,7 @@ final class RecordedLists implements ExternalWorkload {
     }
 
     private static OperationOutcome outcome(Throwable failure) {
-        return cause(failure).kind() == ClientException.Kind.UNKNOWN_OUTCOME
+        return cause(failure).kind() == FailureKind.UNKNOWN_OUTCOME
                 ? OperationOutcome.UNKNOWN
                 : OperationOutcome.FAILED;
     }
@@ -168,7 +169,7 @@ final class RecordedLists implements ExternalWorkload {
         while (cause instanceof CompletionException && cause.getCause() != null) {
             cause = cause.getCause();
         }
-        if (cause instanceof ClientException known && known.kind() != ClientException.Kind.INTERNAL) {
+        if (cause instanceof ClientException known && known.kind() != FailureKind.INTERNAL) {
             return known;
         }
         throw new IllegalStateException("a client failed with " + cause, cause);

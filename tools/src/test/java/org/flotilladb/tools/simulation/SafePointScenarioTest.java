@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -51,7 +52,7 @@ class SafePointScenarioTest {
         return future.join();
     }
 
-    private ClientException.Kind failure(CompletableFuture<?> future) {
+    private FailureKind failure(CompletableFuture<?> future) {
         world.await("the operation is complete", LIMIT_MS, future.handle((value, failure) -> null));
         try {
             future.join();
@@ -149,8 +150,8 @@ class SafePointScenarioTest {
         world.servers().forEach(server -> world.network().cut("client1", server.address()));
         await("one version is left", () -> versions(LEFT) == 1 && versions(RIGHT) == 1);
         world.network().healCuts();
-        assertEquals(ClientException.Kind.TOO_OLD, failure(open.get(RIGHT)));
-        assertEquals(ClientException.Kind.TOO_OLD, failure(open.commit()));
+        assertEquals(FailureKind.TOO_OLD, failure(open.get(RIGHT)));
+        assertEquals(FailureKind.TOO_OLD, failure(open.commit()));
         assertEquals("1", read(one.begin(false), LEFT));
     }
 
@@ -182,7 +183,7 @@ class SafePointScenarioTest {
         write("2");
         await("its version is removed", () -> versions(LEFT) == 1);
         world.network().healCuts();
-        assertEquals(ClientException.Kind.UNKNOWN_OUTCOME, failure(committed));
+        assertEquals(FailureKind.UNKNOWN_OUTCOME, failure(committed));
         assertNull(failure(two.begin(false).get(LEFT)));
     }
 }

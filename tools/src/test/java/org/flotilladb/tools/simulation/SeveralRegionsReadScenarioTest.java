@@ -16,7 +16,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.SessionReads;
@@ -186,12 +186,12 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         try (NewestRows rows = open()) {
             assertEquals("0", text(rows.get(AFTER_A)));
             assertEquals(List.of("z2b", "z2a", "z1c"), scan(rows, START, END, true));
-            assertEquals(ReadObstacle.NOT_APPLIED, rows.obstacle());
+            assertEquals(RemoteReadReason.NOT_APPLIED, rows.obstacle());
         }
         try (NewestRows rows = open()) {
             assertEquals(List.of("z1a"), scan(rows, START, END, false));
             assertFalse(awaitRetry(rows), "the wait has no limit");
-            assertEquals(ReadObstacle.NOT_APPLIED, rows.obstacle());
+            assertEquals(RemoteReadReason.NOT_APPLIED, rows.obstacle());
         }
     }
 
@@ -251,7 +251,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
             put(2, A, key("2c"));
             pass(300);
             assertEquals(ruleHolds ? null : "2", awaitRead(rows, A), "the scan has missed a row of this transaction");
-            assertEquals(ruleHolds ? ReadObstacle.ROW_CHANGED : null, rows.obstacle());
+            assertEquals(ruleHolds ? RemoteReadReason.ROW_CHANGED : null, rows.obstacle());
         }
     }
 
@@ -276,7 +276,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         put(1, A);
         try (NewestRows rows = holder.store().newest(A, false)) {
             assertEquals(ruleHolds ? null : "0", text(rows.get(A)));
-            assertEquals(ruleHolds ? ReadObstacle.NOT_APPLIED : null, rows.obstacle());
+            assertEquals(ruleHolds ? RemoteReadReason.NOT_APPLIED : null, rows.obstacle());
         }
     }
 
@@ -291,7 +291,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         try (NewestRows rows = open()) {
             assertEquals("1", text(rows.get(B)));
             assertEquals(ruleHolds ? null : "0", text(rows.get(A)));
-            assertEquals(ruleHolds ? ReadObstacle.NO_LEASE : null, rows.obstacle());
+            assertEquals(ruleHolds ? RemoteReadReason.NO_LEASE : null, rows.obstacle());
         }
     }
 
@@ -307,7 +307,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         lockBoth();
         try (NewestRows rows = open()) {
             assertNull(text(rows.get(B)));
-            assertEquals(ReadObstacle.ROW_LOCKED, rows.obstacle());
+            assertEquals(RemoteReadReason.ROW_LOCKED, rows.obstacle());
             assertEquals("1", awaitRead(rows, B));
             assertEquals("1", awaitRead(rows, A));
         }
@@ -331,7 +331,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         }
         try (NewestRows rows = open()) {
             assertEquals(List.of("z1a", "z1b", "z1c"), scan(rows, START, END, false));
-            assertEquals(ReadObstacle.ROW_LOCKED, rows.obstacle());
+            assertEquals(RemoteReadReason.ROW_LOCKED, rows.obstacle());
             assertEquals(ruleHolds, rows.awaitRetry().isDone(), "only the first statement waits for this lock");
         }
     }
@@ -350,7 +350,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
         pass(1000);
         try (NewestRows rows = open()) {
             scan(rows, START, END, false);
-            assertEquals(ReadObstacle.NO_LEASE, rows.obstacle());
+            assertEquals(RemoteReadReason.NO_LEASE, rows.obstacle());
         }
         Transaction again = application.client().begin(true);
         world.await("it is read", LIMIT_MS, SessionReads.scan(again, START, END, false, 10, 1000, new TreeMap<>()));

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.activity;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.api.ErrorCode;
@@ -217,7 +218,7 @@ public final class SessionActivity implements TransactionObserver {
     @Override
     public void begins(KeyTransaction begun) {
         if (isAbandoned) {
-            throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "The statement was cancelled.");
+            throw new KeySpaceException(FailureKind.CANCELLED, "The statement was cancelled.");
         }
         transaction = begun;
         begun.measureWith(waits);

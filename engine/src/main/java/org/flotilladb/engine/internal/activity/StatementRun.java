@@ -1,6 +1,6 @@
 package org.flotilladb.engine.internal.activity;
 
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.jspecify.annotations.Nullable;

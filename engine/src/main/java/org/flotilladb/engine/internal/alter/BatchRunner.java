@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.alter;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.function.Predicate;
 import org.flotilladb.engine.OwnedJob;
@@ -17,8 +18,8 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 final class BatchRunner {
 
     private static final int MAX_ATTEMPTS = 32;
-    private static final Predicate<Exception> IS_CONFLICT = ConflictBackoff.after(KeySpaceException.Kind.CONFLICT);
-    private static final Predicate<Exception> IS_TOO_LARGE = ConflictBackoff.after(KeySpaceException.Kind.TOO_LARGE);
+    private static final Predicate<Exception> IS_CONFLICT = ConflictBackoff.after(FailureKind.CONFLICT);
+    private static final Predicate<Exception> IS_TOO_LARGE = ConflictBackoff.after(FailureKind.TOO_LARGE);
 
     /** The work of one transaction. It may run again, and changes only the checkpoint that it receives. */
     interface Batch {
@@ -43,7 +44,7 @@ final class BatchRunner {
         state = ChangeCheckpoint.of(databaseId, job.checkpoint());
         if (state == null) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.CLOSED, "A newer release must continue job " + job.id() + ".");
+                    FailureKind.CLOSED, "A newer release must continue job " + job.id() + ".");
         }
     }
 

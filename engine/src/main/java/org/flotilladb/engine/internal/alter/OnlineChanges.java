@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.alter;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,7 +189,7 @@ public final class OnlineChanges {
 
     private static KeySpaceException unknownOutcome(long id, Throwable cause) {
         return new KeySpaceException(
-                KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                FailureKind.UNKNOWN_OUTCOME,
                 "The statement runs as job " + id + ", whose outcome is unknown (" + cause.getMessage()
                         + "). Any process that has the database open continues the job: see FLOTILLA.JOBS.",
                 cause);
@@ -219,7 +220,7 @@ public final class OnlineChanges {
     private void awaitOutcome(long id, SQLException failure, SessionLocal session) throws SQLException {
         JobRecord record;
         try {
-            if (SqlErrorConverter.kind(failure) == KeySpaceException.Kind.CLOSED) {
+            if (SqlErrorConverter.kind(failure) == FailureKind.CLOSED) {
                 throw Causes.find(failure, KeySpaceException.class);
             }
             record = awaitEnd(id, session, () -> false);
@@ -232,7 +233,7 @@ public final class OnlineChanges {
         }
         switch (record.state()) {
             case CANCELLED ->
-                throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "Job " + id + " was cancelled.");
+                throw new KeySpaceException(FailureKind.CANCELLED, "Job " + id + " was cancelled.");
             case FAILED ->
                 throw new SQLException(record.error(), failure.getSQLState(), failure.getErrorCode(), failure);
             default -> {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.alter;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -35,12 +36,12 @@ final class SchemaJob {
 
     private static final int MAX_QUERY_RUNS = 5;
 
-    private static final Set<KeySpaceException.Kind> TEMPORARY = Set.of(
-            KeySpaceException.Kind.CONFLICT,
-            KeySpaceException.Kind.LOCK_TIMEOUT,
-            KeySpaceException.Kind.UNAVAILABLE,
-            KeySpaceException.Kind.UNKNOWN_OUTCOME,
-            KeySpaceException.Kind.STALE_SCHEMA);
+    private static final Set<FailureKind> TEMPORARY = Set.of(
+            FailureKind.CONFLICT,
+            FailureKind.LOCK_TIMEOUT,
+            FailureKind.UNAVAILABLE,
+            FailureKind.UNKNOWN_OUTCOME,
+            FailureKind.STALE_SCHEMA);
 
     private interface Attempt {
         void run() throws SQLException;
@@ -64,8 +65,8 @@ final class SchemaJob {
     SQLException run() {
         try {
             SQLException failure = repeat(this::advance);
-            KeySpaceException.Kind kind = failure == null ? null : SqlErrorConverter.kind(failure);
-            if (failure != null && kind != KeySpaceException.Kind.CLOSED && !isTemporary(failure)) {
+            FailureKind kind = failure == null ? null : SqlErrorConverter.kind(failure);
+            if (failure != null && kind != FailureKind.CLOSED && !isTemporary(failure)) {
                 SQLException second = repeat(() -> undo(failure));
                 LOG.debug("Job {} of {} has ended here", job.id(), database.name(), second == null ? failure : second);
             }
@@ -104,7 +105,7 @@ final class SchemaJob {
     }
 
     private static boolean isTemporary(SQLException e) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        FailureKind kind = SqlErrorConverter.kind(e);
         return kind != null && TEMPORARY.contains(kind);
     }
 
@@ -215,7 +216,7 @@ final class SchemaJob {
 
     private KeySpaceException refused(String reason) {
         return new KeySpaceException(
-                KeySpaceException.Kind.REFUSED,
+                FailureKind.REFUSED,
                 "Job " + job.id() + " has changed nothing, because " + reason + ": run the statement again.");
     }
 
@@ -278,7 +279,7 @@ final class SchemaJob {
             job.fail(
                     edit.transaction(),
                     failure.getMessage(),
-                    SqlErrorConverter.kind(failure) == KeySpaceException.Kind.CANCELLED);
+                    SqlErrorConverter.kind(failure) == FailureKind.CANCELLED);
             edit.commit();
         }
         if (!isSwitched) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.alter;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -115,7 +116,7 @@ final class ScratchTransaction implements KeyTransaction {
     public void put(byte[] key, byte[] value) {
         if (space.readerOf(key) != null) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     "A function has tried to write rows during the change of a large table: write them in a statement of their own.");
         }
         if (space.isSharedSequence(key)) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -34,8 +35,8 @@ public final class BackupErrors {
             throw error("Cannot use " + path + " for backups: " + reason(e) + ".", ErrorCode.IO_EXCEPTION_1, e);
         } catch (KeySpaceException e) {
             // A session would repeat the whole backup after an error whose cause is a conflict.
-            Throwable cause = e.kind() == KeySpaceException.Kind.CONFLICT ? e.getCause() : e;
-            throw new SQLException(e.getMessage(), e.kind().sqlState(), e.kind().errorCode(), cause);
+            Throwable cause = e.kind() == FailureKind.CONFLICT ? e.getCause() : e;
+            throw new SQLException(e.getMessage(), e.kind().sqlState(), e.errorCode(), cause);
         } catch (DbException e) {
             throw e.getSQLException();
         }
@@ -59,6 +60,6 @@ public final class BackupErrors {
     }
 
     static KeySpaceException refused(String message) {
-        return new KeySpaceException(KeySpaceException.Kind.REFUSED, message);
+        return new KeySpaceException(FailureKind.REFUSED, message);
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,7 +84,7 @@ public final class FirstRestore implements BackupListener {
             LockSupport.parkNanos(POLL_NS);
             if (Thread.currentThread().isInterrupted()) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.CANCELLED, "The wait for the restore of the database was interrupted.");
+                        FailureKind.CANCELLED, "The wait for the restore of the database was interrupted.");
             }
         }
         return turn;

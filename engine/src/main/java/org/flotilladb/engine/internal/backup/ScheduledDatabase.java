@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -115,7 +116,7 @@ final class ScheduledDatabase {
                 }
             } catch (KeySpaceException e) {
                 // The record of a cancelled job has ended already.
-                if (e.kind() != KeySpaceException.Kind.CANCELLED) {
+                if (e.kind() != FailureKind.CANCELLED) {
                     throw e;
                 }
             }

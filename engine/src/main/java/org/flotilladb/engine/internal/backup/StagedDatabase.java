@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -14,7 +15,6 @@ import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeySpaceException.Kind;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.security.SHA256;
 
@@ -27,7 +27,7 @@ public final class StagedDatabase {
 
     /** Each transaction of this class may be repeated after it has committed. */
     private static final Predicate<Exception> IS_TEMPORARY =
-            ConflictBackoff.after(Kind.LOCK_TIMEOUT, Kind.UNAVAILABLE, Kind.UNKNOWN_OUTCOME);
+            ConflictBackoff.after(FailureKind.LOCK_TIMEOUT, FailureKind.UNAVAILABLE, FailureKind.UNKNOWN_OUTCOME);
 
     private final RestoreTarget target;
     private final long number;
@@ -136,7 +136,7 @@ public final class StagedDatabase {
                 && !catalog.acceptsAdministrator(target.user(), target.password())
                 && !administersCluster(transaction, target)) {
             throw new KeySpaceException(
-                    Kind.NOT_AUTHENTICATED,
+                    FailureKind.NOT_AUTHENTICATED,
                     "The empty database " + target.database()
                             + " exists, and only its administrator may replace it: check the user and the password.");
         }

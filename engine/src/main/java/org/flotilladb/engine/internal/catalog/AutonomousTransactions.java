@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
@@ -37,7 +38,7 @@ public final class AutonomousTransactions {
 
     /** Runs and commits a transaction, and repeats it after a conflict. */
     public long run(Work work) {
-        return ConflictBackoff.repeat(MAX_ATTEMPTS, ConflictBackoff.after(KeySpaceException.Kind.CONFLICT), () -> {
+        return ConflictBackoff.repeat(MAX_ATTEMPTS, ConflictBackoff.after(FailureKind.CONFLICT), () -> {
             KeyTransaction transaction = reader();
             boolean committed = false;
             try {

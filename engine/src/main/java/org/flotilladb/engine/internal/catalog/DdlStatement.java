@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.DdlKind;
@@ -107,7 +108,7 @@ public final class DdlStatement {
             needsPrivateMirror |= rerouted.needsPrivateMirror;
         }
         // A table that counts as small may exceed a low MAX_TRANSACTION_BYTES.
-        wantsJob |= canBeJob() && SqlErrorConverter.kind(e) == KeySpaceException.Kind.TOO_LARGE;
+        wantsJob |= canBeJob() && SqlErrorConverter.kind(e) == FailureKind.TOO_LARGE;
         return rerouted != null || wantsJob;
     }
 
@@ -232,7 +233,7 @@ public final class DdlStatement {
 
     public static KeySpaceException blockedBy(long job) {
         return new KeySpaceException(
-                KeySpaceException.Kind.LOCK_TIMEOUT,
+                FailureKind.LOCK_TIMEOUT,
                 "Job " + job
                         + " is changing the schema: run the statement again when FLOTILLA.JOBS shows its end, set a"
                         + " longer LOCK_TIMEOUT, or end the job with CALL FLOTILLA_CANCEL_JOB(" + job + ").");

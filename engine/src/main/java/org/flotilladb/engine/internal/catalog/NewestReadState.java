@@ -1,9 +1,10 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 
 /**
  * How the current statement of a session reads the newest versions, without a timestamp. The first table that the
@@ -104,7 +105,7 @@ public final class NewestReadState {
         }
         if (!catalogVersion.isNewest(transaction)) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.STALE_SCHEMA, "the catalog is newer than this statement");
+                    FailureKind.STALE_SCHEMA, "the catalog is newer than this statement");
         }
     }
 }

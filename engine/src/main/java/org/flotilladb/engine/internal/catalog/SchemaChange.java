@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Set;
@@ -167,7 +168,7 @@ public final class SchemaChange {
 
     private static KeySpaceException takenOver() {
         return new KeySpaceException(
-                KeySpaceException.Kind.STALE_SCHEMA, "another process has taken over the right to change the catalog");
+                FailureKind.STALE_SCHEMA, "another process has taken over the right to change the catalog");
     }
 
     /**
@@ -192,7 +193,7 @@ public final class SchemaChange {
         CatalogVersion before = CatalogVersion.of(ending.get(versionKey));
         if (before.number() != mirror.number() || !Arrays.equals(ending.get(announcementKey()), announced)) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.CONFLICT,
+                    FailureKind.CONFLICT,
                     "The catalog was changed by another process while this statement changed it: run it again.");
         }
         ending.changesCatalog();
@@ -206,7 +207,7 @@ public final class SchemaChange {
             mirror.keySpace().raiseCatalogEpoch();
         } catch (KeySpaceException e) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.UNKNOWN_OUTCOME,
+                    FailureKind.UNKNOWN_OUTCOME,
                     "The change of the catalog is committed, but other processes may notice it late: " + e.getMessage(),
                     e);
         }

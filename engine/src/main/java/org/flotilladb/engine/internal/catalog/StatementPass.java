@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.SessionLocal;
 
@@ -53,7 +54,7 @@ public final class StatementPass {
         pass.becomeDefinition(session.getLockTimeout());
         if (catalogVersion.number() != passedAtVersion) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.STALE_SCHEMA,
+                    FailureKind.STALE_SCHEMA,
                     "another session of this process has changed the catalog since this statement began");
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.catalog;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /**
@@ -59,7 +60,7 @@ public final class WriterWait {
         try {
             transactions.awaitUnlocked(lockedKey, Math.max(1, endMs - nowMs()));
         } catch (KeySpaceException e) {
-            if (e.kind() != KeySpaceException.Kind.LOCK_TIMEOUT) {
+            if (e.kind() != FailureKind.LOCK_TIMEOUT) {
                 throw e;
             }
         } finally {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.check;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -109,7 +110,7 @@ public final class CheckFunctions {
             reader.start();
             if (!mirror.catalogVersion().isCurrent(reader, epochBefore)) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.STALE_SCHEMA, "the catalog has changed before the check began");
+                        FailureKind.STALE_SCHEMA, "the catalog has changed before the check began");
             }
             for (KeySpaceTable table : tables) {
                 new TableCheck(new CheckedTable(session, reader, report, table), report).run();

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.codec;
 
+import org.flotilladb.base.FailureKind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -47,7 +48,7 @@ public record TextOrderRecord(long generation, String fingerprint, String descri
             int format = in.readByte();
             if (format != FORMAT) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.REFUSED,
+                        FailureKind.REFUSED,
                         "A newer version of Flotilla has rebuilt the indexes of this database (format " + format
                                 + " of their rules, this version knows " + FORMAT + "): use that version.");
             }
@@ -61,7 +62,7 @@ public record TextOrderRecord(long generation, String fingerprint, String descri
             return new TextOrderRecord(generation, fingerprint, description, withDuplicates);
         } catch (IOException e) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.INTERNAL,
+                    FailureKind.INTERNAL,
                     "The catalog's record of the text order of indexes is damaged.",
                     e);
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.definition;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -214,6 +215,6 @@ public final class CatalogChange {
     }
 
     private static KeySpaceException refused(String reason) {
-        return new KeySpaceException(KeySpaceException.Kind.REFUSED, "The statement was undone, because " + reason);
+        return new KeySpaceException(FailureKind.REFUSED, "The statement was undone, because " + reason);
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.definition;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -219,8 +220,8 @@ public final class DefinitionLoader {
     }
 
     private static boolean isTemporary(SQLException e) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        return (kind != null && kind != KeySpaceException.Kind.REFUSED)
+        FailureKind kind = SqlErrorConverter.kind(e);
+        return (kind != null && kind != FailureKind.REFUSED)
                 || e.getErrorCode() == ErrorCode.LOCK_TIMEOUT_1
                 || e.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED
                 || SqlErrorConverter.isOutOfMemory(e);

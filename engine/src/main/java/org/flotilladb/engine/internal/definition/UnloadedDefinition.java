@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.definition;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.message.DbException;
@@ -17,6 +18,6 @@ public record UnloadedDefinition(Definition definition, String reason, String dr
     }
 
     public DbException error() {
-        return SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.REFUSED, message()));
+        return SqlErrorConverter.convert(new KeySpaceException(FailureKind.REFUSED, message()));
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Database;
 import org.h2.engine.User;
@@ -25,7 +26,7 @@ public final class AuthenticatedUsers implements Authenticator {
     /** The SQLState makes a pool replace the connection. */
     public static DbException dropped(String user) {
         return SqlErrorConverter.convert(new KeySpaceException(
-                KeySpaceException.Kind.CLOSED, "The user " + user + " was dropped: open another connection."));
+                FailureKind.CLOSED, "The user " + user + " was dropped: open another connection."));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.flotilladb.base.FailureKind;
 import java.lang.invoke.VarHandle;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -407,7 +408,7 @@ public final class RunningCommand {
 
     void failed(SQLException e) {
         KeySpaceException cause = Causes.find(e, KeySpaceException.class);
-        if (cause != null && cause.kind() == KeySpaceException.Kind.READ_AGAIN) {
+        if (cause != null && cause.kind() == FailureKind.READ_AGAIN) {
             bottom().refusal = cause;
         }
     }

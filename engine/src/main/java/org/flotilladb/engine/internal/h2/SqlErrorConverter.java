@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -21,11 +22,11 @@ public final class SqlErrorConverter {
     private SqlErrorConverter() {}
 
     public static DbException convert(KeySpaceException e) {
-        String message = e.kind() == KeySpaceException.Kind.STALE_SCHEMA
+        String message = e.kind() == FailureKind.STALE_SCHEMA
                 ? "The catalog was changed by another session (" + e.getMessage() + "): run the transaction again."
                 : e.getMessage();
         return DbException.convert(
-                new SQLException(message, e.kind().sqlState(), e.kind().errorCode(), e));
+                new SQLException(message, e.kind().sqlState(), e.errorCode(), e));
     }
 
     /** The error for an invalid argument of a function. The message states which arguments are valid. */
@@ -106,7 +107,7 @@ public final class SqlErrorConverter {
             if (!seen.add(at)) {
                 continue;
             }
-            if (at instanceof KeySpaceException known && known.kind() != KeySpaceException.Kind.INTERNAL) {
+            if (at instanceof KeySpaceException known && known.kind() != FailureKind.INTERNAL) {
                 return false;
             }
             found |= at instanceof OutOfMemoryError;
@@ -160,7 +161,7 @@ public final class SqlErrorConverter {
     }
 
     /** The kind of the error of the key space that caused this error, or null. */
-    public static KeySpaceException.Kind kind(SQLException e) {
+    public static FailureKind kind(SQLException e) {
         KeySpaceException cause = Causes.find(e, KeySpaceException.class);
         return cause == null ? null : cause.kind();
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.job;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -133,7 +134,7 @@ public final class JobRegistry {
         List<JobRecord> ended = all.stream().filter(JobRecord::hasEnded).toList();
         if (all.size() - ended.size() >= MAX_UNFINISHED && next != JobKind.STATISTICS) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     "The database has " + MAX_UNFINISHED + " unfinished jobs: look at FLOTILLA.JOBS, and end some"
                             + " with CALL FLOTILLA_CANCEL_JOB(id).");
         }
@@ -157,7 +158,7 @@ public final class JobRegistry {
         try {
             job.setRenewals(timer.scheduleWithFixedDelay(job::renew, RENEW_NS, RENEW_NS, TimeUnit.NANOSECONDS));
         } catch (RejectedExecutionException e) {
-            throw new KeySpaceException(KeySpaceException.Kind.CLOSED, "The database is closed.", e);
+            throw new KeySpaceException(FailureKind.CLOSED, "The database is closed.", e);
         }
         owned.put(job.id(), job);
         return job;
@@ -188,7 +189,7 @@ public final class JobRegistry {
         try {
             return !unfinished(JobKind.SCHEMA_CHANGE).isEmpty();
         } catch (KeySpaceException e) {
-            return e.kind() != KeySpaceException.Kind.CLOSED;
+            return e.kind() != FailureKind.CLOSED;
         }
     }
 
@@ -223,7 +224,7 @@ public final class JobRegistry {
         try {
             continues = continueAbandoned();
         } catch (KeySpaceException e) {
-            continues = e.kind() != KeySpaceException.Kind.CLOSED;
+            continues = e.kind() != FailureKind.CLOSED;
         }
         if (continues) {
             watchSchemaChanges();
@@ -307,7 +308,7 @@ public final class JobRegistry {
             byte[] lease = store.read(reader -> reader.get(store.leaseKey(id)));
             if (Thread.currentThread().isInterrupted() || (lease != null && !Arrays.equals(lease, first))) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.REFUSED,
+                        FailureKind.REFUSED,
                         "Job " + id + " is doing the same (" + description + "): wait for it, or end it with CALL"
                                 + " FLOTILLA_CANCEL_JOB(" + id + ").");
             }
@@ -332,7 +333,7 @@ public final class JobRegistry {
         JobRecord record = cancelUnlessEnded(id);
         if (record == null || record.hasEnded()) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     (record == null ? "There is no job " + id : "Job " + id + " has ended")
                             + ": FLOTILLA.JOBS lists the jobs and their states.");
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.job;
 
+import org.flotilladb.base.FailureKind;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -114,7 +115,7 @@ public final class LeasedJob implements OwnedJob {
             checkRunning();
             if (Thread.currentThread().isInterrupted()) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.CANCELLED, "The thread of job " + id + " was interrupted.");
+                        FailureKind.CANCELLED, "The thread of job " + id + " was interrupted.");
             }
             LockSupport.parkNanos(Math.min(leftNs, CHECK_EVERY_NS));
         }
@@ -142,7 +143,7 @@ public final class LeasedJob implements OwnedJob {
         }
         if (record == null || record.hasEnded() || record.owner() != lease.owner()) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     "Another process has taken over job " + id + ": FLOTILLA.JOBS shows its state.");
         }
         return record;
@@ -157,7 +158,7 @@ public final class LeasedJob implements OwnedJob {
     }
 
     private KeySpaceException cancelled() {
-        return new KeySpaceException(KeySpaceException.Kind.CANCELLED, "Job " + id + " was cancelled.");
+        return new KeySpaceException(FailureKind.CANCELLED, "Job " + id + " was cancelled.");
     }
 
     // ---- the lease --------------------------------------------------------------------------------------------------
@@ -173,7 +174,7 @@ public final class LeasedJob implements OwnedJob {
             });
         } catch (KeySpaceException e) {
             // After other errors, the next renewal may succeed.
-            if (e.kind() == KeySpaceException.Kind.REFUSED || e.kind() == KeySpaceException.Kind.CANCELLED) {
+            if (e.kind() == FailureKind.REFUSED || e.kind() == FailureKind.CANCELLED) {
                 stopWith(e);
             }
         }
@@ -182,7 +183,7 @@ public final class LeasedJob implements OwnedJob {
     /** Makes the next step fail, because the database is closing. */
     void databaseCloses() {
         stopWith(new KeySpaceException(
-                KeySpaceException.Kind.CLOSED, "The database was closed before job " + id + " had ended."));
+                FailureKind.CLOSED, "The database was closed before job " + id + " had ended."));
     }
 
     // ---- the end ----------------------------------------------------------------------------------------------------

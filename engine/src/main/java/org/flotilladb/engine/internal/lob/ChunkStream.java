@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.lob;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ref.Cleaner;
@@ -103,7 +104,7 @@ final class ChunkStream extends InputStream {
                 return reader.transaction.get(key);
             } catch (KeySpaceException e) {
                 reader.run();
-                if (e.kind() != KeySpaceException.Kind.CONFLICT) {
+                if (e.kind() != FailureKind.CONFLICT) {
                     throw e;
                 }
             }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.lob;
 
+import org.flotilladb.base.FailureKind;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -96,7 +97,7 @@ public final class LobCleaner {
             again = run();
         } catch (KeySpaceException e) {
             // The key space is closed or unreachable.
-            again = e.kind() != KeySpaceException.Kind.CLOSED;
+            again = e.kind() != FailureKind.CLOSED;
         } finally {
             if (again) {
                 later();
@@ -177,7 +178,7 @@ public final class LobCleaner {
             done = true;
             return true;
         } catch (KeySpaceException e) {
-            if (e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT || e.kind() == KeySpaceException.Kind.CONFLICT) {
+            if (e.kind() == FailureKind.LOCK_TIMEOUT || e.kind() == FailureKind.CONFLICT) {
                 return false;
             }
             throw e;

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.lob;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -158,11 +159,11 @@ public final class LobStorage {
         // Writing the same chunks again is harmless.
         long result = ConflictBackoff.repeat(
                 MAX_ATTEMPTS,
-                ConflictBackoff.after(KeySpaceException.Kind.UNKNOWN_OUTCOME),
+                ConflictBackoff.after(FailureKind.UNKNOWN_OUTCOME),
                 () -> autonomous.run(transaction -> put(transaction, lob, table, pending, first, chunks)));
         if (result == ABANDONED) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.CONFLICT,
+                    FailureKind.CONFLICT,
                     "The transaction has lost the lock on a LOB that it writes: run it again.");
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
@@ -147,7 +148,7 @@ final class DatabaseLogins {
             ofMain = main;
             return main;
         } catch (KeySpaceException e) {
-            if (e.kind() != KeySpaceException.Kind.REFUSED) {
+            if (e.kind() != FailureKind.REFUSED) {
                 throw e;
             }
             return null;
@@ -160,7 +161,7 @@ final class DatabaseLogins {
         try {
             database.mirror(new SessionUser(name, name, 0, first), null);
         } catch (SQLException e) {
-            if (SqlErrorConverter.kind(e) != KeySpaceException.Kind.CLOSED
+            if (SqlErrorConverter.kind(e) != FailureKind.CLOSED
                     || read().byName().isEmpty()) {
                 throw e;
             }

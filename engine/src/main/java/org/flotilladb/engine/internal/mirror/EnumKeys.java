@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -53,7 +54,7 @@ final class EnumKeys {
                     key, recorded.withZeroBasedEnums(session.zeroBasedEnums()).toBytes());
             return 0;
         });
-        throw new KeySpaceException(KeySpaceException.Kind.STALE_SCHEMA, "the recorded settings have changed");
+        throw new KeySpaceException(FailureKind.STALE_SCHEMA, "the recorded settings have changed");
     }
 
     /** Counts the entries that fit only the URL, less those that fit only the record. NULL fits both, and is at one end. */

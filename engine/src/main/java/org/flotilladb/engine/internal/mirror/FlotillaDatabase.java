@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -127,7 +128,7 @@ public final class FlotillaDatabase implements SqlDatabase {
         }
         if (transaction.get(CatalogKeys.restore(name)) != null) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.REFUSED,
+                    FailureKind.REFUSED,
                     "The restore of the database " + name + " has not finished. If it was interrupted, run"
                             + " './flotilla restore' again, or remove its data with the option --discard.");
         }
@@ -253,7 +254,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     public MovableSession resume(byte[] login, Map<String, String> sessionSettings) throws SQLException {
         SessionUser user = SessionUser.of(login, id);
         if (user == null) {
-            throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.CLOSED, whyReplaced()))
+            throw SqlErrorConverter.convert(new KeySpaceException(FailureKind.CLOSED, whyReplaced()))
                     .getSQLException();
         }
         logins.checkNotDropped(user);
@@ -463,9 +464,9 @@ public final class FlotillaDatabase implements SqlDatabase {
         statistics.load();
         jobs.lookForSchemaChanges();
         Predicate<Exception> isTemporary = ConflictBackoff.after(
-                KeySpaceException.Kind.CONFLICT,
-                KeySpaceException.Kind.STALE_SCHEMA,
-                KeySpaceException.Kind.LOCK_TIMEOUT);
+                FailureKind.CONFLICT,
+                FailureKind.STALE_SCHEMA,
+                FailureKind.LOCK_TIMEOUT);
         try {
             return ConflictBackoff.repeat(MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, values));
         } catch (SQLException e) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,7 @@ public final class GlobalTemporaryTables {
         if (copied) {
             lock.readLock().unlock();
             throw new KeySpaceException(
-                    KeySpaceException.Kind.STALE_SCHEMA,
+                    FailureKind.STALE_SCHEMA,
                     "a global temporary table of this transaction now belongs to the new catalog");
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -119,7 +120,7 @@ public final class IndexRebuild {
             if (version != mirror.version()) {
                 mirror.retire();
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.STALE_SCHEMA,
+                        FailureKind.STALE_SCHEMA,
                         "another session has changed the catalog since this statement began");
             }
             definition.announce();
@@ -157,7 +158,7 @@ public final class IndexRebuild {
         try {
             change.commit();
         } catch (KeySpaceException e) {
-            if (e.kind() != KeySpaceException.Kind.UNKNOWN_OUTCOME) {
+            if (e.kind() != FailureKind.UNKNOWN_OUTCOME) {
                 dropNew();
             }
             definition.withdraw();

@@ -9,13 +9,13 @@ import java.util.List;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.keyspace.RowEvaluator;
+import org.flotilladb.base.RowProgram;
 
 /**
  * Runs a program that returns the first keys with each of several prefixes, and jumps over the keys between them. So one request serves
  * many searches of an index. {@link ProgramResult} decodes the result. Not thread-safe.
  */
-final class PrefixRun implements RowEvaluator {
+final class PrefixRun implements RowProgram {
     /** Differs from the formats of {@link ScanProgram}. */
     static final int FORMAT = 3;
 

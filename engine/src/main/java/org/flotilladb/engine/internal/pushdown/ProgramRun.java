@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.keyspace.RowEvaluator;
+import org.flotilladb.base.RowProgram;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
 
@@ -18,7 +18,7 @@ import org.h2.value.ValueNull;
  * <p>A row never causes an error here. If an expression fails or the row is invalid, the result contains the whole row, and H2 decides.
  * Not thread-safe.
  */
-public final class ProgramRun implements RowEvaluator {
+public final class ProgramRun implements RowProgram {
     /** The result is full at this size. It may exceed it by what one row adds. */
     private static final int MAX_RESULT_BYTES = 1 << 20;
     /** A larger row is not grouped, because each key and each MIN or MAX of a program may copy it. */
@@ -62,7 +62,7 @@ public final class ProgramRun implements RowEvaluator {
     }
 
     /** @throws IllegalArgumentException if the bytes are no valid program */
-    public static RowEvaluator of(byte[] program) {
+    public static RowProgram of(byte[] program) {
         try {
             return program[0] == PrefixRun.FORMAT
                     ? new PrefixRun(program)

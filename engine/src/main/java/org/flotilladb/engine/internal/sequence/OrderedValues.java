@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.base.FailureKind;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.Map;
@@ -93,7 +94,7 @@ public final class OrderedValues {
             }
         }
         throw new KeySpaceException(
-                KeySpaceException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "other processes keep changing the sequence " + sequence.getName() + ": run the transaction again.");
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.base.FailureKind;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -423,7 +424,7 @@ public final class SequenceBlocks {
 
     private static KeySpaceException takenMeanwhile(Sequence sequence) {
         return new KeySpaceException(
-                KeySpaceException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "another process has taken the next values of sequence " + sequence.getName()
                         + " meanwhile: run the transaction again.");
     }

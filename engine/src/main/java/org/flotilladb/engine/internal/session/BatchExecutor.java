@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Optional;
@@ -65,7 +66,7 @@ final class BatchExecutor {
      *     attempt would wait again for the same lock
      */
     private boolean isFinal(SQLException e, boolean isPart) {
-        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.UNCONFIRMED) {
+        if (SqlErrorConverter.kind(e) == FailureKind.UNCONFIRMED) {
             return false;
         }
         boolean conflict =

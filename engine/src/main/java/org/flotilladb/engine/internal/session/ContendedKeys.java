@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -78,7 +79,7 @@ final class ContendedKeys {
             }
         } catch (KeySpaceException e) {
             // The statement may no longer need the key. Otherwise its commit waits, and reports the lock.
-            if (e.kind() != KeySpaceException.Kind.LOCK_TIMEOUT) {
+            if (e.kind() != FailureKind.LOCK_TIMEOUT) {
                 throw e;
             }
         }
@@ -107,7 +108,7 @@ final class ContendedKeys {
             transaction.beginStatement();
             transaction.lockUnchanged(group);
         } catch (KeySpaceException e) {
-            if (e.kind() != KeySpaceException.Kind.UNCONFIRMED) {
+            if (e.kind() != FailureKind.UNCONFIRMED) {
                 throw e;
             }
             lock(transaction, group.subList(0, group.size() / 2));

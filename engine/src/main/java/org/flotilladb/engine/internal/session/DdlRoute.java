@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.DdlGate;
@@ -163,7 +164,7 @@ final class DdlRoute {
             done = true;
             return lock;
         } catch (KeySpaceException e) {
-            throw e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT ? catalogInUse(e) : e;
+            throw e.kind() == FailureKind.LOCK_TIMEOUT ? catalogInUse(e) : e;
         } finally {
             if (!done) {
                 lock.rollback();
@@ -173,7 +174,7 @@ final class DdlRoute {
 
     private static KeySpaceException catalogInUse(KeySpaceException e) {
         return new KeySpaceException(
-                KeySpaceException.Kind.LOCK_TIMEOUT,
+                FailureKind.LOCK_TIMEOUT,
                 "Another session is still changing the catalog, and DDL statements run one at a time: run the statement"
                         + " again, or set a longer LOCK_TIMEOUT.",
                 e);

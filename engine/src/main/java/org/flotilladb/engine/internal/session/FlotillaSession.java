@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -212,8 +213,8 @@ public final class FlotillaSession implements MovableSession {
 
     /** Lets a transaction that a job has rejected fail only once. */
     private void awaitJobAfter(SQLException e) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        if (kind == KeySpaceException.Kind.STALE_SCHEMA || kind == KeySpaceException.Kind.CONFLICT) {
+        FailureKind kind = SqlErrorConverter.kind(e);
+        if (kind == FailureKind.STALE_SCHEMA || kind == FailureKind.CONFLICT) {
             SchemaChange.awaitJob(mirror().catalogVersion());
         }
     }

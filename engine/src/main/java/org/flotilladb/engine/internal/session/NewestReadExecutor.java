@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
@@ -12,7 +13,7 @@ import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -173,7 +174,7 @@ final class NewestReadExecutor {
         if (e != null && e.reason() != null) {
             return e.reason();
         }
-        return e != null && e.kind() == KeySpaceException.Kind.STALE_SCHEMA
+        return e != null && e.kind() == FailureKind.STALE_SCHEMA
                 ? RemoteReadReason.CATALOG_CHANGED
                 : RemoteReadReason.FAILED;
     }

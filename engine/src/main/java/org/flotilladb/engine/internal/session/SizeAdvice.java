@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -16,7 +17,7 @@ final class SizeAdvice {
     /** Returns an error with a better message, or the error itself. */
     static SQLException with(SQLException e, StatementDescription statement) {
         KeySpaceException cause = Causes.find(e, KeySpaceException.class);
-        if (cause == null || cause.kind() != KeySpaceException.Kind.TOO_LARGE) {
+        if (cause == null || cause.kind() != FailureKind.TOO_LARGE) {
             return e;
         }
         String message = cause.getMessage();

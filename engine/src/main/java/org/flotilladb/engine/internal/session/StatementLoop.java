@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
@@ -19,7 +20,7 @@ import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -348,15 +349,15 @@ final class StatementLoop<T> {
 
     /** H2 may have found an error in rows, or in a catalog, that were outdated. */
     private boolean isDueToShortcut(SQLException e) throws SQLException {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
+        FailureKind kind = SqlErrorConverter.kind(e);
         if (kind != null || SqlSession.endsTransaction(e) || SqlErrorConverter.isOutOfMemory(e)) {
-            return kind == KeySpaceException.Kind.UNCONFIRMED;
+            return kind == FailureKind.UNCONFIRMED;
         }
         try {
             state().confirm();
             return state().locks().hasUnlockedRows();
         } catch (KeySpaceException failure) {
-            if (failure.kind() != KeySpaceException.Kind.UNCONFIRMED) {
+            if (failure.kind() != FailureKind.UNCONFIRMED) {
                 throw SqlErrorConverter.convert(failure).getSQLException();
             }
             return true;
@@ -388,7 +389,7 @@ final class StatementLoop<T> {
         if (!attempt.single
                 && attempt.alone
                 && state.inTransaction()
-                && SqlErrorConverter.kind(e) == KeySpaceException.Kind.STALE_SCHEMA
+                && SqlErrorConverter.kind(e) == FailureKind.STALE_SCHEMA
                 && !h2().hasPendingTransaction()
                 && (attempt.first || TransactionModes.readsCommitted(h2()))) {
             // The transaction has only read, and needs no snapshot. It can begin again with the newer catalog.
@@ -402,8 +403,8 @@ final class StatementLoop<T> {
             throw surfaced(e, attempt);
         }
         runner.takeBack();
-        connection.activity().runsAgain(SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT);
-        if (SqlErrorConverter.kind(e) == KeySpaceException.Kind.CONFLICT) {
+        connection.activity().runsAgain(SqlErrorConverter.kind(e) == FailureKind.CONFLICT);
+        if (SqlErrorConverter.kind(e) == FailureKind.CONFLICT) {
             state.locks().contended();
             noteConflict(attempt.keys == null ? null : attempt.keys.footprint());
         } else {
@@ -415,7 +416,7 @@ final class StatementLoop<T> {
 
     /** Whether the lock of a migration tool has ended with its leader before the statement could return it. */
     private boolean hasLostOwnLock(SQLException e) {
-        return SqlErrorConverter.kind(e) == KeySpaceException.Kind.LOCK_LOST
+        return SqlErrorConverter.kind(e) == FailureKind.LOCK_LOST
                 && description.has(Trait.LOCKS_TABLE)
                 && !h2().getAutoCommit();
     }
@@ -428,11 +429,11 @@ final class StatementLoop<T> {
     }
 
     private boolean canRunAgain(SQLException e, boolean single) {
-        KeySpaceException.Kind kind = SqlErrorConverter.kind(e);
-        if (kind == KeySpaceException.Kind.STALE_SCHEMA || hasLostOwnLock(e)) {
+        FailureKind kind = SqlErrorConverter.kind(e);
+        if (kind == FailureKind.STALE_SCHEMA || hasLostOwnLock(e)) {
             return failures < MAX_STALE_ATTEMPTS;
         }
-        if (kind == KeySpaceException.Kind.CONFLICT) {
+        if (kind == FailureKind.CONFLICT) {
             return single && failures < MAX_ATTEMPTS;
         }
         return failures == 1 && SqlErrorConverter.missesObject(e) && hasNewerCatalog();

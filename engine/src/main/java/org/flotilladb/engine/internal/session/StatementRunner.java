@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import org.flotilladb.engine.SqlSession.SqlWork;
@@ -108,7 +109,7 @@ final class StatementRunner {
                 || statement.kind() == Kind.OTHER;
         valuesBefore = usesValues ? new SessionValues(connection.session()) : null;
         if (batch != Batch.NONE && !BatchExecutor.suits(known)) {
-            throw new KeySpaceException(KeySpaceException.Kind.UNCONFIRMED, "the items must run one by one");
+            throw new KeySpaceException(FailureKind.UNCONFIRMED, "the items must run one by one");
         }
         if (batch != Batch.NONE && statement.has(Trait.WRITES_PLAINLY)) {
             connection.state().locks().group(KeyLocks.Grouping.BATCH);

@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.statement;
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.h2.table.Table;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -158,7 +159,7 @@ public final class KeyLocks {
         if (++writtenRows > 1 && newerRowFound && !locksRows(session) && queues) {
             // The first row is newer than the reads of the others. The statement runs again without locks.
             throw new KeySpaceException(
-                    KeySpaceException.Kind.CONFLICT, "another transaction has changed a row of the statement");
+                    FailureKind.CONFLICT, "another transaction has changed a row of the statement");
         }
         if (writtenRows > 1) {
             collect(session, row);
@@ -210,7 +211,7 @@ public final class KeyLocks {
         collectedBytes += row.getMemory();
         if (collectedBytes > MAX_COLLECTED_BYTES && !isForUpdate(session)) {
             throw new KeySpaceException(
-                    KeySpaceException.Kind.TOO_LARGE,
+                    FailureKind.TOO_LARGE,
                     "The statement changes more rows than fit the Java heap (-Xmx): it was stopped after "
                             + Progress.counted(writtenRows, "row", "rows") + ".");
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -326,7 +327,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             state(session).locks().foundNewerRow();
             return newest;
         } catch (KeySpaceException e) {
-            if (timeoutMillis == -2 && e.kind() == KeySpaceException.Kind.LOCK_TIMEOUT) {
+            if (timeoutMillis == -2 && e.kind() == FailureKind.LOCK_TIMEOUT) {
                 return null;
             }
             throw SqlErrorConverter.convert(e);

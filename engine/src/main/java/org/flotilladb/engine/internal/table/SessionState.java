@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.ShortcutProbe.Restart;
@@ -12,7 +13,7 @@ import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 
@@ -88,7 +89,7 @@ public final class SessionState extends SessionTransaction {
         } else if (restart == Restart.CONFLICT
                 && isSingle()
                 && !running.statement().isQuery()) {
-            throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.CONFLICT, "a probe"));
+            throw SqlErrorConverter.convert(new KeySpaceException(FailureKind.CONFLICT, "a probe"));
         }
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.table;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -100,7 +101,7 @@ public final class TextIndexes {
     /** Called before each use of an index. Throws if this process cannot use it. */
     void checkUsable() {
         if (!usable) {
-            throw SqlErrorConverter.convert(new KeySpaceException(KeySpaceException.Kind.REFUSED, refusal()));
+            throw SqlErrorConverter.convert(new KeySpaceException(FailureKind.REFUSED, refusal()));
         }
     }
 

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.txn;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
@@ -123,7 +124,7 @@ public final class SchemaCheck {
 
     public static KeySpaceException stale(StoredTable table) {
         return new KeySpaceException(
-                KeySpaceException.Kind.STALE_SCHEMA,
+                FailureKind.STALE_SCHEMA,
                 "the definition of " + table.getName() + " was changed after this transaction had begun");
     }
 }

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.txn;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -23,7 +24,7 @@ import org.flotilladb.engine.internal.statistics.RowCounts;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.engine.keyspace.RemoteReadReason;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionObserver;
@@ -592,7 +593,7 @@ public abstract class SessionTransaction {
         if (version != catalogVersion.number()) {
             catalogVersion.retire();
             throw new KeySpaceException(
-                    KeySpaceException.Kind.STALE_SCHEMA,
+                    FailureKind.STALE_SCHEMA,
                     "the catalog has version " + version + ", but this session uses version "
                             + catalogVersion.number());
         }
@@ -714,9 +715,9 @@ public abstract class SessionTransaction {
             }
             committed = commit;
         } catch (KeySpaceException e) {
-            if (e.kind() == KeySpaceException.Kind.CONFLICT
-                    || e.kind() == KeySpaceException.Kind.LOCK_LOST
-                    || e.kind() == KeySpaceException.Kind.UNCONFIRMED) {
+            if (e.kind() == FailureKind.CONFLICT
+                    || e.kind() == FailureKind.LOCK_LOST
+                    || e.kind() == FailureKind.UNCONFIRMED) {
                 commits = before;
             }
             session.rollback();

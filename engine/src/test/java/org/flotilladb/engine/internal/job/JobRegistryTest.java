@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.job;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -33,7 +34,7 @@ class JobRegistryTest {
         second.close();
     }
 
-    private static KeySpaceException.Kind failure(Runnable action) {
+    private static FailureKind failure(Runnable action) {
         return assertThrows(KeySpaceException.class, action::run).kind();
     }
 
@@ -57,14 +58,14 @@ class JobRegistryTest {
             // Stops the renewals, as a long pause of the process would.
             cluster.beforeEachCommit(() -> {
                 if (Thread.currentThread().getName().equals("flotilla-job-leases")) {
-                    throw new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, "paused");
+                    throw new KeySpaceException(FailureKind.UNAVAILABLE, "paused");
                 }
             });
             KeyTransaction late = new AutonomousTransactions(firstKeys).reader();
             paused.save(late, new byte[] {1});
             try (OwnedJob next = second.of("ann").resume(JobKind.IMPORT, "file")) {
-                assertEquals(KeySpaceException.Kind.CONFLICT, failure(late::commit));
-                assertEquals(KeySpaceException.Kind.REFUSED, failure(() -> paused.save(new byte[] {2})));
+                assertEquals(FailureKind.CONFLICT, failure(late::commit));
+                assertEquals(FailureKind.REFUSED, failure(() -> paused.save(new byte[] {2})));
                 paused.fail("too late");
                 assertArrayEquals(new byte[0], next.checkpoint());
             }
@@ -75,8 +76,8 @@ class JobRegistryTest {
     void cancelledJobSavesNothing() {
         try (OwnedJob job = first.of("ann").start(JobKind.BACKUP, "folder")) {
             second.cancel(job.id());
-            assertEquals(KeySpaceException.Kind.CANCELLED, failure(() -> job.save(new byte[] {1})));
-            assertEquals(KeySpaceException.Kind.CANCELLED, failure(job::finish));
+            assertEquals(FailureKind.CANCELLED, failure(() -> job.save(new byte[] {1})));
+            assertEquals(FailureKind.CANCELLED, failure(job::finish));
             assertEquals(JobRecord.State.CANCELLED, second.find(job.id()).state());
         }
     }

@@ -22,7 +22,7 @@ import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.flotilladb.engine.keyspace.ResultCursor;
-import org.flotilladb.engine.keyspace.RowEvaluator;
+import org.flotilladb.base.RowProgram;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.table.Column;
@@ -84,7 +84,7 @@ class ProgramRunTest {
                 PrefixRun.encode(List.of(KEY, new byte[] {2}), 3));
         int accepted = 0;
         for (int i = 0; i < 20_000; i++) {
-            RowEvaluator run;
+            RowProgram run;
             try {
                 run = ProgramRun.of(damaged(programs.get(i % programs.size()), random));
             } catch (IllegalArgumentException e) {
@@ -108,7 +108,7 @@ class ProgramRunTest {
     @Test
     void rowForWhichLikeTakesLongIsLeftToTheClient() {
         ScanProgram program = new ScanProgram(like("%" + "a".repeat(500) + "b"), null, false, List.of(), List.of());
-        RowEvaluator run = new ProgramRun(program);
+        RowProgram run = new ProgramRun(program);
         run.add(KEY, row(1, "a".repeat(100)));
         run.add(KEY, row(2, "a".repeat(10_000)));
         assertEquals(1, ProgramResult.decode(run.result()).rows().size());
@@ -131,7 +131,7 @@ class ProgramRunTest {
 
     @Test
     void rowThatOverflowsIsReturnedWholeAndEndsTheGroups() {
-        RowEvaluator run = ProgramRun.of(PROGRAM.encode());
+        RowProgram run = ProgramRun.of(PROGRAM.encode());
         for (int number : new int[] {0, 1, 2, 3, Integer.MAX_VALUE, 4}) {
             run.add(KEY, row(number, "a"));
         }
@@ -144,7 +144,7 @@ class ProgramRunTest {
 
     @Test
     void runEndsWhenItsGroupsFillTheResult() {
-        RowEvaluator run = ProgramRun.of(PROGRAM.encode());
+        RowProgram run = ProgramRun.of(PROGRAM.encode());
         int groups = 1;
         while (run.add(KEY, row(1, "group " + groups))) {
             assertTrue(groups++ < 10_000);

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.buffer;
 
+import org.flotilladb.base.FailureKind;
 import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.region.client.common.ClientException;
 
@@ -35,7 +36,7 @@ public final class TransactionMemory {
     void check(long transactionBytes) {
         if (transactionBytes > maxTransactionBytes) {
             throw new ClientException(
-                    ClientException.Kind.TOO_LARGE,
+                    FailureKind.TOO_LARGE,
                     "The transaction is too large: with this row it would hold " + megabytes(transactionBytes)
                             + ", and the limit is " + megabytes(maxTransactionBytes)
                             + ". Roll it back, and commit more often or raise MAX_TRANSACTION_BYTES.");
@@ -52,7 +53,7 @@ public final class TransactionMemory {
         if (now > maxBytes) {
             reservedBytes.addAndGet(-bytes);
             throw new ClientException(
-                    ClientException.Kind.TOO_LARGE,
+                    FailureKind.TOO_LARGE,
                     "The open transactions of this process hold " + megabytes(now - bytes)
                             + " together, and the limit is " + megabytes(maxBytes)
                             + ". Roll it back, and run fewer large transactions concurrently or commit more often.");

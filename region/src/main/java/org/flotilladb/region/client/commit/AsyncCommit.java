@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.commit;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,12 +155,12 @@ final class AsyncCommit implements Prewriter.Protocol {
 
     private CompletableFuture<Void> failed(ClientException why) {
         // Only an internal error can end a prewrite without the result of its request.
-        boolean certain = !prewriter.maybeExecuted() && why.kind() != ClientException.Kind.INTERNAL;
+        boolean certain = !prewriter.maybeExecuted() && why.kind() != FailureKind.INTERNAL;
         if (certain || client.environment().failPoints().hit("async-unknown-rolled-back")) {
             // A key has no lock, and no request for it is left.
             return rolledBack(why);
         }
-        if (why.kind() == ClientException.Kind.CLOSED) {
+        if (why.kind() == FailureKind.CLOSED) {
             return CompletableFuture.failedFuture(CommitErrors.unknownOutcome(why));
         }
         long untilNs = client.router().deadlineNs();

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.commit;
 
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.lock.LockErrors;
@@ -27,7 +28,7 @@ final class CommitErrors {
             why = error.getRefused();
         }
         return ClientException.contended(
-                ClientException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "The transaction was not committed, run it again: " + why + ".",
                 error.hasConflict() ? error.getConflict().getKey() : error.getAlreadyExists(),
                 error.getConflict().getConflictCommitTs());
@@ -35,17 +36,17 @@ final class CommitErrors {
 
     static ClientException unknownOutcome(ClientException why) {
         return new ClientException(
-                ClientException.Kind.UNKNOWN_OUTCOME,
+                FailureKind.UNKNOWN_OUTCOME,
                 "The outcome of the commit is unknown (" + why.getMessage()
                         + "): check whether the transaction is committed before you run it again.");
     }
 
     /** The error of a transaction that is rolled back after an attempt with an unknown outcome. */
     static ClientException rolledBack(ClientException why) {
-        return why.kind() == ClientException.Kind.CONFLICT || why.kind() == ClientException.Kind.LOCK_LOST
+        return why.kind() == FailureKind.CONFLICT || why.kind() == FailureKind.LOCK_LOST
                 ? why
                 : new ClientException(
-                        ClientException.Kind.CONFLICT,
+                        FailureKind.CONFLICT,
                         "The transaction was not committed, run it again: " + why.getMessage());
     }
 }

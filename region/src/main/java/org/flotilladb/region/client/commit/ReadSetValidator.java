@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.commit;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -115,7 +116,7 @@ final class ReadSetValidator {
 
     static ClientException readSetChanged(WriteConflict conflict) {
         return ClientException.contended(
-                ClientException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "The transaction was not committed, run it again: another transaction has changed rows"
                         + " that this one has read (SERIALIZABLE).",
                 conflict.getKey(),

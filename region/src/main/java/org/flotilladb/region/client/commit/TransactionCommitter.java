@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.commit;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -186,7 +187,7 @@ public final class TransactionCommitter {
 
     private ClientException deadlineExceeded() {
         return new ClientException(
-                ClientException.Kind.UNAVAILABLE,
+                FailureKind.UNAVAILABLE,
                 "the commit timed out after " + client.settings().operationTimeoutMs() / 1000.0 + " s");
     }
 
@@ -219,7 +220,7 @@ public final class TransactionCommitter {
 
     private CompletableFuture<Void> twoPhases() {
         if (transaction.late() != null) {
-            return fail(new ClientException(ClientException.Kind.UNCONFIRMED, "the commit needs two phases"));
+            return fail(new ClientException(FailureKind.UNCONFIRMED, "the commit needs two phases"));
         }
         mayHaveLocks = true;
         batcher.select(whole);
@@ -365,7 +366,7 @@ public final class TransactionCommitter {
         heartbeats.stop();
         if (!maybeExecuted
                 || client.environment().failPoints().hit("unknown-as-failed")
-                || (why.kind() == ClientException.Kind.CONFLICT
+                || (why.kind() == FailureKind.CONFLICT
                         && client.environment().failPoints().hit("repeat-is-conflict"))) {
             if (mayHaveLocks) {
                 rollBackLocks();
@@ -373,7 +374,7 @@ public final class TransactionCommitter {
             return CompletableFuture.failedFuture(why);
         }
         // A closed client cannot request the outcome.
-        return why.kind() == ClientException.Kind.CLOSED
+        return why.kind() == FailureKind.CLOSED
                 ? CompletableFuture.failedFuture(CommitErrors.unknownOutcome(why))
                 : determineOutcome(client.router().deadlineNs(), why);
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.lock;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.Collections;
 import java.util.List;
@@ -15,7 +16,7 @@ public final class LockErrors {
     /** @param guard the start of the transaction whose lock has ended, or 0 */
     public static ClientException lost(long guard) {
         return ClientException.contended(
-                ClientException.Kind.LOCK_LOST,
+                FailureKind.LOCK_LOST,
                 "The transaction was not committed, because this process has lost a lock of FOR UPDATE, which another one may have"
                         + " now. A node has failed, or the process was silent for longer than lock_lease_ms. End the transaction"
                         + " that took the lock, and begin the work again.",
@@ -25,7 +26,7 @@ public final class LockErrors {
 
     public static ClientException timeout(LockInfo holder) {
         return ClientException.contended(
-                ClientException.Kind.LOCK_TIMEOUT,
+                FailureKind.LOCK_TIMEOUT,
                 "A row is locked by another transaction: try again, or raise LOCK_TIMEOUT.",
                 holder.getKey(),
                 holder.getStartTs());
@@ -35,7 +36,7 @@ public final class LockErrors {
         List<Long> starts = deadlock.getStartTsList();
         String members = starts.stream().map(String::valueOf).collect(Collectors.joining(", "));
         return ClientException.contended(
-                ClientException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "Deadlock: the transactions with the starts " + members
                         + " wait for one another. This one is"
                         + " the youngest and was rolled back, so that the others can continue: run it again.",
@@ -46,7 +47,7 @@ public final class LockErrors {
     /** @param keys of which at least one has changed */
     public static ClientException changed(List<byte[]> keys, long commitTs) {
         return ClientException.contended(
-                ClientException.Kind.CONFLICT,
+                FailureKind.CONFLICT,
                 "Another transaction changed a row and committed after this transaction had started: run it again.",
                 keys.size() == 1 ? ByteString.copyFrom(keys.get(0)) : ByteString.EMPTY,
                 commitTs);
@@ -54,7 +55,7 @@ public final class LockErrors {
 
     public static ClientException noResponse() {
         return new ClientException(
-                ClientException.Kind.UNAVAILABLE,
+                FailureKind.UNAVAILABLE,
                 "The leader of the Region did not respond to a lock request in time.");
     }
 }

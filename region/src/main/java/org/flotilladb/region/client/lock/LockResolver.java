@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.lock;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -75,7 +76,7 @@ public final class LockResolver {
     public CompletableFuture<Verdict> resolve(LockInfo lock, long readTs, long deadlineNs) {
         return resolveFromStatus(lock, readTs, deadlineNs)
                 .handle((verdict, failure) -> {
-                    if (failure != null && ClientException.of(failure).kind() == ClientException.Kind.TOO_OLD) {
+                    if (failure != null && ClientException.of(failure).kind() == FailureKind.TOO_OLD) {
                         // The status of such an old transaction is unavailable, because all of its locks have been
                         // resolved.
                         return CompletableFuture.completedFuture(Verdict.GONE);
@@ -137,7 +138,7 @@ public final class LockResolver {
             LockInfo lock, long readTs, long[] bypass, long deadlineNs, RetryBackoff backoff) {
         if (client.nowNs() > deadlineNs) {
             return CompletableFuture.failedFuture(new ClientException(
-                    ClientException.Kind.UNAVAILABLE,
+                    FailureKind.UNAVAILABLE,
                     "a lock of transaction " + lock.getStartTs() + " could not be resolved in time"));
         }
         return resolve(lock, readTs, deadlineNs).thenCompose(verdict -> switch (verdict) {

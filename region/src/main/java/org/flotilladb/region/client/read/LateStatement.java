@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.read;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -177,7 +178,7 @@ public final class LateStatement {
         if (seen.getReadsCount() == 0) {
             return client.placement().timestampAndSpare().thenApply(timestamp -> {
                 if (client.placement().catalogEpoch() != catalogEpoch) {
-                    throw new ClientException(ClientException.Kind.UNCONFIRMED, "the catalog may have changed");
+                    throw new ClientException(FailureKind.UNCONFIRMED, "the catalog may have changed");
                 }
                 return timestamp;
             });

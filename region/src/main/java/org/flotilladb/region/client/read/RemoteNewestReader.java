@@ -21,7 +21,7 @@ import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.ReplicaLatencies;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 
 /**
  * Reads the newest versions of one Region for one statement, with a single request to the nearest replica and without a
@@ -62,7 +62,7 @@ public final class RemoteNewestReader {
     }
 
     private static ClientException readAgain() {
-        return new ClientException(ReadObstacle.NO_NODE);
+        return new ClientException(RemoteReadReason.NO_NODE);
     }
 
     /** The newest value of the additional key, or null; set by the response. */

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.routing;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.CancelOperatorRequest;
@@ -27,7 +28,7 @@ import org.flotilladb.region.client.common.ClientException;
 /**
  * Admin commands of the Placement Driver: they show the state of the cluster and change it. All requests are idempotent
  * and are retried until there is a response. A command that the Placement Driver rejects fails with
- * {@link ClientException.Kind#REFUSED} and a message for the administrator. Thread-safe.
+ * {@link FailureKind#REFUSED} and a message for the administrator. Thread-safe.
  */
 public final class AdminClient {
     private final PlacementClient placement;

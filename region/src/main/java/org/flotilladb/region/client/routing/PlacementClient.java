@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.routing;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +140,7 @@ public final class PlacementClient {
             }
             if (queuedCallers.size() >= MAX_SHARED) {
                 mine.completeExceptionally(new ClientException(
-                        ClientException.Kind.UNAVAILABLE, MAX_SHARED + " callers already wait for a timestamp"));
+                        FailureKind.UNAVAILABLE, MAX_SHARED + " callers already wait for a timestamp"));
                 return mine;
             }
             if (inFlight && environment.failPoints().hit("timestamp-request-joined")) {
@@ -355,8 +356,8 @@ public final class PlacementClient {
             } else if (!error.getNotReady()) {
                 result.completeExceptionally(
                         error.getRefused()
-                                ? new ClientException(ClientException.Kind.REFUSED, sentence(error.getMessage()))
-                                : new ClientException(ClientException.Kind.INTERNAL, error.getMessage()));
+                                ? new ClientException(FailureKind.REFUSED, sentence(error.getMessage()))
+                                : new ClientException(FailureKind.INTERNAL, error.getMessage()));
                 return;
             } else if (request.hasLocate() || backoff.attempts() > 0) {
                 // This node may never be ready again: another node knows the current leader.
@@ -384,11 +385,11 @@ public final class PlacementClient {
             }
             if (otherCluster && otherClusterNodes.containsAll(nodes.all())) {
                 result.completeExceptionally(
-                        new ClientException(ClientException.Kind.UNAVAILABLE, sentence(failure.message())));
+                        new ClientException(FailureKind.UNAVAILABLE, sentence(failure.message())));
             } else if (failure.kind() == MessageTransport.Failure.Kind.REFUSED) {
-                result.completeExceptionally(new ClientException(ClientException.Kind.INTERNAL, failure.message()));
+                result.completeExceptionally(new ClientException(FailureKind.INTERNAL, failure.message()));
             } else if (failure.kind() == MessageTransport.Failure.Kind.CLOSED) {
-                result.completeExceptionally(new ClientException(ClientException.Kind.CLOSED, failure.message()));
+                result.completeExceptionally(new ClientException(FailureKind.CLOSED, failure.message()));
             } else {
                 retry();
             }
@@ -419,7 +420,7 @@ public final class PlacementClient {
             hasHurried = !hasHurried && named != null && (backoff.attempts() == 0 || !named.equals(target));
             long pauseNs = hasHurried ? 0 : backoff.nextNs();
             if (environment.clock().nanoTime() + pauseNs > deadlineNs) {
-                result.completeExceptionally(new ClientException(ClientException.Kind.UNAVAILABLE, timeoutMessage()));
+                result.completeExceptionally(new ClientException(FailureKind.UNAVAILABLE, timeoutMessage()));
                 return;
             }
             if (pauseNs == 0) {

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.routing;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -104,7 +105,7 @@ public final class RegionClient {
     public <T> CompletableFuture<T> regroup(long deadlineNs, Supplier<CompletableFuture<T>> next) {
         if (environment.clock().nanoTime() > deadlineNs) {
             return CompletableFuture.failedFuture(new ClientException(
-                    ClientException.Kind.UNAVAILABLE, "the Regions of these keys did not respond in time"));
+                    FailureKind.UNAVAILABLE, "the Regions of these keys did not respond in time"));
         }
         return next.get();
     }

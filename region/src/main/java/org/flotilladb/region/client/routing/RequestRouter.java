@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.routing;
 
+import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -227,12 +228,12 @@ public final class RequestRouter {
                     leaderStoreId = 0;
                     retry(false);
                 }
-                case UNKNOWN_REQUEST -> fail(ClientException.Kind.INTERNAL, error.getMessage());
-                case CHANGE_REFUSED -> fail(ClientException.Kind.REFUSED, error.getMessage());
-                case UNCONFIRMED -> fail(ClientException.Kind.UNCONFIRMED, error.getMessage());
-                case TOO_OLD -> fail(ClientException.Kind.TOO_OLD, tooOldMessage(error));
-                case DISK_FULL -> fail(ClientException.Kind.FULL, error.getMessage());
-                case ENTRY_TOO_LARGE -> fail(ClientException.Kind.TOO_LARGE, error.getMessage());
+                case UNKNOWN_REQUEST -> fail(FailureKind.INTERNAL, error.getMessage());
+                case CHANGE_REFUSED -> fail(FailureKind.REFUSED, error.getMessage());
+                case UNCONFIRMED -> fail(FailureKind.UNCONFIRMED, error.getMessage());
+                case TOO_OLD -> fail(FailureKind.TOO_OLD, tooOldMessage(error));
+                case DISK_FULL -> fail(FailureKind.FULL, error.getMessage());
+                case ENTRY_TOO_LARGE -> fail(FailureKind.TOO_LARGE, error.getMessage());
                 case BUSY -> {
                     retries.incrementAndGet();
                     pauseThen(this::send, error.getBusy().getRetryAfterMs());
@@ -248,12 +249,12 @@ public final class RequestRouter {
                 case NOT_SENT, OTHER_CLUSTER, NOT_AUTHENTICATED, LOGIN_UNAVAILABLE -> {}
                 case LOST, TIMED_OUT -> maybeExecuted = true;
                 case REFUSED -> {
-                    fail(ClientException.Kind.INTERNAL, failure.message());
+                    fail(FailureKind.INTERNAL, failure.message());
                     return;
                 }
                 case CLOSED -> {
                     maybeExecuted = true;
-                    fail(ClientException.Kind.CLOSED, failure.message());
+                    fail(FailureKind.CLOSED, failure.message());
                     return;
                 }
             }
@@ -335,14 +336,14 @@ public final class RequestRouter {
             long pauseNs = Math.max(backoff.nextNs(), askedMs * 1_000_000L);
             if (environment.clock().nanoTime() + pauseNs > deadlineNs) {
                 fail(
-                        ClientException.Kind.UNAVAILABLE,
+                        FailureKind.UNAVAILABLE,
                         "Region " + route.region().getId() + " did not respond in time (" + lastError + ")");
             } else {
                 environment.scheduler().schedule(pauseNs, next);
             }
         }
 
-        private void fail(ClientException.Kind kind, String message) {
+        private void fail(FailureKind kind, String message) {
             result.complete(new Result(null, maybeExecuted, new ClientException(kind, message)));
         }
     }

@@ -13,7 +13,7 @@ import org.flotilladb.proto.StoreLabel;
 import org.flotilladb.proto.WitnessLabel;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.runtime.RowProgram;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;

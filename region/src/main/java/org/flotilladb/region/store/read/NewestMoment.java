@@ -6,7 +6,7 @@ import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.group.LeaseClock.Lease;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.ReadState;
@@ -25,9 +25,9 @@ final class NewestMoment {
      * @param state the replica for which the statement can wait
      * @param lockStartTs the transaction of the lock, or 0
      */
-    record Refusal(ReadObstacle obstacle, @Nullable ReadState state, long lockStartTs) {
+    record Refusal(RemoteReadReason obstacle, @Nullable ReadState state, long lockStartTs) {
         /** This moment cannot serve the read, but a new one may. */
-        static final Refusal PASSED = new Refusal(ReadObstacle.ROW_CHANGED, null, 0);
+        static final Refusal PASSED = new Refusal(RemoteReadReason.ROW_CHANGED, null, 0);
     }
 
     private final NewestReader store;
@@ -70,7 +70,7 @@ final class NewestMoment {
         refusal = why;
     }
 
-    private void refuse(ReadObstacle obstacle, @Nullable ReadState state) {
+    private void refuse(RemoteReadReason obstacle, @Nullable ReadState state) {
         refusal = new Refusal(obstacle, state, 0);
     }
 
@@ -85,7 +85,7 @@ final class NewestMoment {
     private @Nullable ReadState enter(@Nullable ReadState state, byte[] key) {
         store.arrived(state, key);
         if (state == null) {
-            refuse(store.hasPeer(key) ? ReadObstacle.RANGE_CHANGED : ReadObstacle.NO_REPLICA, null);
+            refuse(store.hasPeer(key) ? RemoteReadReason.RANGE_CHANGED : RemoteReadReason.NO_REPLICA, null);
             return null;
         }
         boolean needsLease = !isStale || state != lagging;
@@ -93,7 +93,7 @@ final class NewestMoment {
                 && !moment.holds(state.lease())
                 && (state.lease() == Lease.NONE || !store.failPoints.hit("replica-lease-kept"))) {
             store.missedLease();
-            refuse(ReadObstacle.NO_LEASE, state);
+            refuse(RemoteReadReason.NO_LEASE, state);
             return null;
         }
         entered = state;
@@ -136,7 +136,7 @@ final class NewestMoment {
             return span;
         }
         if (unwritten == null) {
-            refuse(ReadObstacle.NOT_APPLIED, state);
+            refuse(RemoteReadReason.NOT_APPLIED, state);
         }
         return unwritten;
     }
@@ -148,7 +148,7 @@ final class NewestMoment {
     /** Adds a Region to those whose rows must be of one moment. Returns false if that is not possible. */
     private boolean join(ReadState state) {
         if (lagging != null && lagging != state && !store.failPoints.hit("lagging-region-joined")) {
-            refusal = isStale ? Refusal.PASSED : new Refusal(ReadObstacle.NOT_APPLIED, lagging, 0);
+            refusal = isStale ? Refusal.PASSED : new Refusal(RemoteReadReason.NOT_APPLIED, lagging, 0);
             return false;
         }
         hasSeveralRegions |= first != null && first != state;
@@ -193,9 +193,9 @@ final class NewestMoment {
 
     private boolean accepts(ReadState state, boolean isDamaged, @Nullable LockInfo lock) {
         if (isDamaged) {
-            refuse(ReadObstacle.NO_REPLICA, null);
+            refuse(RemoteReadReason.NO_REPLICA, null);
         } else if (lock != null) {
-            refusal = new Refusal(ReadObstacle.ROW_LOCKED, state, lock.getStartTs());
+            refusal = new Refusal(RemoteReadReason.ROW_LOCKED, state, lock.getStartTs());
         }
         return !isDamaged && lock == null;
     }

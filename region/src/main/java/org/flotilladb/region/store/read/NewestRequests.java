@@ -12,7 +12,7 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.txn.ScanPages;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +63,7 @@ public final class NewestRequests {
             rows.close();
             throw e;
         }
-        if (served || rows.obstacle() != ReadObstacle.NOT_APPLIED) {
+        if (served || rows.obstacle() != RemoteReadReason.NOT_APPLIED) {
             rows.close();
             answer.accept(
                     served ? RegionResponse.newBuilder().setReadNewest(response).build() : refusal());
@@ -108,7 +108,7 @@ public final class NewestRequests {
     }
 
     private byte @Nullable [] referencedRow(NewestRows rows, byte[] key) {
-        if (rows.obstacle() == ReadObstacle.NO_LEASE) {
+        if (rows.obstacle() == RemoteReadReason.NO_LEASE) {
             // Otherwise each query would obtain only one more of the leases that it needs.
             reader.requestLease(key);
         }

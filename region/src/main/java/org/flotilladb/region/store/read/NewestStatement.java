@@ -7,7 +7,7 @@ import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.region.runtime.ReadObstacle;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.read.NewestMoment.Refusal;
@@ -128,7 +128,7 @@ final class NewestStatement implements NewestRows {
                 moment.refuse(before);
             }
         } else if (!log.isSameAt(moment) && moment.refusal() == null && !store.failPoints.hit("moved-with-old-rows")) {
-            moment.refuse(new Refusal(ReadObstacle.ROW_CHANGED, null, 0));
+            moment.refuse(new Refusal(RemoteReadReason.ROW_CHANGED, null, 0));
         }
     }
 
@@ -140,16 +140,16 @@ final class NewestStatement implements NewestRows {
 
     private boolean mayBeStale(@Nullable Refusal why) {
         return why != null
-                && (why.obstacle() == ReadObstacle.NO_LEASE || why.obstacle() == ReadObstacle.NOT_APPLIED)
+                && (why.obstacle() == RemoteReadReason.NO_LEASE || why.obstacle() == RemoteReadReason.NOT_APPLIED)
                 && session != null
                 && session.maxAgeNs() > 0
                 && !hasTriedStale;
     }
 
     @Override
-    public synchronized @Nullable ReadObstacle obstacle() {
+    public synchronized @Nullable RemoteReadReason obstacle() {
         Refusal why = moment.refusal();
-        return why != null ? why.obstacle() : closed ? ReadObstacle.ROW_CHANGED : null;
+        return why != null ? why.obstacle() : closed ? RemoteReadReason.ROW_CHANGED : null;
     }
 
     @Override
@@ -159,10 +159,10 @@ final class NewestStatement implements NewestRows {
         if (closed || why == null || state == null || log.isFull()) {
             return CompletableFuture.completedFuture(false);
         }
-        if (why.obstacle() == ReadObstacle.NOT_APPLIED && awaited.size() < MAX_INDEX_WAITS) {
+        if (why.obstacle() == RemoteReadReason.NOT_APPLIED && awaited.size() < MAX_INDEX_WAITS) {
             awaited.add(state);
             wait = state.peer().awaitVisible(state.awaitedIndex());
-        } else if (why.obstacle() == ReadObstacle.ROW_LOCKED
+        } else if (why.obstacle() == RemoteReadReason.ROW_LOCKED
                 && lockWaits++ < MAX_LOCK_WAITS
                 && store.awaitsLock(state, why.lockStartTs())) {
             lockTimeout = lockTimeout == null ? store.lockTimeout() : lockTimeout;

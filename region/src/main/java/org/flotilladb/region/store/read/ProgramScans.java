@@ -10,7 +10,7 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
-import org.flotilladb.region.runtime.RowProgram;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.txn.ScanPages;
 import org.jspecify.annotations.Nullable;

@@ -14,7 +14,7 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
-import org.flotilladb.region.runtime.RowProgram;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;

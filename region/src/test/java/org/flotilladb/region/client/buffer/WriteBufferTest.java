@@ -1,5 +1,6 @@
 package org.flotilladb.region.client.buffer;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -253,7 +254,7 @@ class WriteBufferTest {
         }
         long mark = buffer.mark();
         ClientException failure = assertThrows(ClientException.class, () -> buffer.put(bytes("k3"), large, 0));
-        assertEquals(ClientException.Kind.TOO_LARGE, failure.kind());
+        assertEquals(FailureKind.TOO_LARGE, failure.kind());
         assertTrue(failure.getMessage().contains("would hold 1.1 MB, and the limit is 1.0 MB"), failure.getMessage());
         assertTrue(failure.getMessage().contains("MAX_TRANSACTION_BYTES"), failure.getMessage());
         assertEquals(mark, buffer.mark());

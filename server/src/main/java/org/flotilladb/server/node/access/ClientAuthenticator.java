@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.access;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.net.InetAddress;
 import java.security.MessageDigest;
@@ -190,7 +191,7 @@ public final class ClientAuthenticator implements ConnectionAuthenticator {
                 }
                 return check.get();
             } catch (KeySpaceException e) {
-                if (e.kind() != KeySpaceException.Kind.UNAVAILABLE) {
+                if (e.kind() != FailureKind.UNAVAILABLE) {
                     return Outcome.unavailable("the node cannot read the users at the moment: " + e.getMessage());
                 }
                 timeouts.incrementAndGet();

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.session;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.sql.SQLException;
 import java.util.List;
@@ -83,7 +84,7 @@ final class HostedImport {
                         client.apply(SessionResponse.newBuilder().setRefusedRows(question));
                 if (checkpoint.isEmpty()) {
                     throw new KeySpaceException(
-                            KeySpaceException.Kind.REFUSED, "The client does not accept the batch.");
+                            FailureKind.REFUSED, "The client does not accept the batch.");
                 }
                 return checkpoint.toByteArray();
             });

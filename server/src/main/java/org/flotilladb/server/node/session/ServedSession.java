@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.session;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -191,7 +192,7 @@ final class ServedSession {
 
     private static void checkNotAborted(Operation operation) {
         if (operation.abort != null) {
-            throw new KeySpaceException(KeySpaceException.Kind.CANCELLED, "The statement was cancelled.");
+            throw new KeySpaceException(FailureKind.CANCELLED, "The statement was cancelled.");
         }
     }
 

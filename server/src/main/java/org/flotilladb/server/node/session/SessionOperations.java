@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.session;
 
+import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
@@ -242,7 +243,7 @@ final class SessionOperations implements MarkerGate.Announcements {
             }
             if (page.add(rows.currentRow(), columns).sizeBytes() > MAX_MESSAGE_BYTES) {
                 throw new KeySpaceException(
-                        KeySpaceException.Kind.TOO_LARGE,
+                        FailureKind.TOO_LARGE,
                         (inPages ? "A row of the result has" : "The generated keys have") + " more than "
                                 + (MAX_MESSAGE_BYTES >> 20) + " MB: ask for less at a time.");
             }

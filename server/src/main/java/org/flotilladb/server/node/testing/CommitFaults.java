@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.testing;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.flotilladb.driver.keyspace.CommitInterceptor;
@@ -11,7 +12,7 @@ public final class CommitFaults implements CommitInterceptor {
     private static final String UNKNOWN =
             "The outcome of the commit is unknown (the test has caused this): check whether the transaction is committed before you run it again.";
 
-    private record PlannedFault(long commit, KeySpaceException.Kind kind, boolean isApplied) {}
+    private record PlannedFault(long commit, FailureKind kind, boolean isApplied) {}
 
     /** In the order of their commits. */
     private final Deque<PlannedFault> planned = new ArrayDeque<>();
@@ -25,14 +26,14 @@ public final class CommitFaults implements CommitInterceptor {
 
     /** @param spared how many commits succeed before, and after the faults that are already planned */
     public void planConflict(int spared) {
-        plan(spared, KeySpaceException.Kind.CONFLICT, false);
+        plan(spared, FailureKind.CONFLICT, false);
     }
 
     public void planUnknownOutcome(int spared, boolean isApplied) {
-        plan(spared, KeySpaceException.Kind.UNKNOWN_OUTCOME, isApplied);
+        plan(spared, FailureKind.UNKNOWN_OUTCOME, isApplied);
     }
 
-    private synchronized void plan(int spared, KeySpaceException.Kind kind, boolean isApplied) {
+    private synchronized void plan(int spared, FailureKind kind, boolean isApplied) {
         long after =
                 planned.isEmpty() ? count : Math.max(count, planned.getLast().commit());
         planned.addLast(new PlannedFault(after + spared + 1, kind, isApplied));
@@ -58,7 +59,7 @@ public final class CommitFaults implements CommitInterceptor {
         if (fault != null) {
             throw new KeySpaceException(
                     fault.kind(),
-                    fault.kind() == KeySpaceException.Kind.CONFLICT
+                    fault.kind() == FailureKind.CONFLICT
                             ? "The transaction has lost a conflict (the test has caused this): run it again."
                             : UNKNOWN);
         }

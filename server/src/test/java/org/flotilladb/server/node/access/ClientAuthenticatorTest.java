@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.access;
 
+import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -87,7 +88,7 @@ class ClientAuthenticatorTest {
     void withoutMajorityOnlyCertificateAsksForStatus() throws Exception {
         ClientAuthenticator cutOff = new ClientAuthenticator(
                 () -> {
-                    throw new KeySpaceException(KeySpaceException.Kind.UNAVAILABLE, "no answer");
+                    throw new KeySpaceException(FailureKind.UNAVAILABLE, "no answer");
                 },
                 () -> 0,
                 null,

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation.workload;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -211,11 +212,11 @@ public final class DeadlockOracle {
         if (!locker.waits.isEmpty()) {
             locker.last().untilNs = Math.min(locker.last().untilNs, time.nowNs());
         }
-        boolean unknown = failure != null && failure.kind() == ClientException.Kind.UNKNOWN_OUTCOME;
+        boolean unknown = failure != null && failure.kind() == FailureKind.UNKNOWN_OUTCOME;
         if (failure == null || unknown) {
             locker.locked.forEach(row -> (unknown ? maybeAdded : added).merge(row, 1L, Long::sum));
         }
-        if (failure != null && failure.kind() == ClientException.Kind.INTERNAL) {
+        if (failure != null && failure.kind() == FailureKind.INTERNAL) {
             history.violated("a session with locks failed with " + failure.getMessage());
         }
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation.workload;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -108,6 +109,6 @@ public final class LockSession {
         }
         return cause instanceof ClientException known
                 ? known
-                : new ClientException(ClientException.Kind.INTERNAL, String.valueOf(cause));
+                : new ClientException(FailureKind.INTERNAL, String.valueOf(cause));
     }
 }

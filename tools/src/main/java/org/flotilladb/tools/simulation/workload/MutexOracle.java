@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation.workload;
 
+import org.flotilladb.base.FailureKind;
 import java.util.Collection;
 import java.util.TreeMap;
 import org.flotilladb.region.client.Transaction;
@@ -47,12 +48,12 @@ public final class MutexOracle {
     void ended(ClientException failure) {
         if (failure == null) {
             counts.add("counted under a lock");
-        } else if (failure.kind() == ClientException.Kind.LOCK_LOST) {
+        } else if (failure.kind() == FailureKind.LOCK_LOST) {
             counts.add("commit refused after a lost lock");
         }
         boolean isWrong = failure != null
-                && (failure.kind() == ClientException.Kind.INTERNAL
-                        || (failure.kind() == ClientException.Kind.LOCK_LOST && !hasFaults));
+                && (failure.kind() == FailureKind.INTERNAL
+                        || (failure.kind() == FailureKind.LOCK_LOST && !hasFaults));
         if (isWrong) {
             history.violated("the work under a lock failed with " + failure.getMessage());
         }

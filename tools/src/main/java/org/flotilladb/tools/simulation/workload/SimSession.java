@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation.workload;
 
+import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -241,7 +242,7 @@ public final class SimSession {
                 return null;
             }
             ClientException why = check(failure);
-            if (why.kind() == ClientException.Kind.UNKNOWN_OUTCOME) {
+            if (why.kind() == FailureKind.UNKNOWN_OUTCOME) {
                 history.unknown(op, why.getMessage());
             } else {
                 history.refused(op, why.getMessage());
@@ -255,13 +256,13 @@ public final class SimSession {
         while (cause instanceof CompletionException && cause.getCause() != null) {
             cause = cause.getCause();
         }
-        if (cause instanceof ClientException known && known.kind() != ClientException.Kind.INTERNAL) {
+        if (cause instanceof ClientException known && known.kind() != FailureKind.INTERNAL) {
             return known;
         }
         if (!node.dead()) {
             history.violated("a client failed with " + cause + trace(cause));
         }
-        return new ClientException(ClientException.Kind.INTERNAL, String.valueOf(cause));
+        return new ClientException(FailureKind.INTERNAL, String.valueOf(cause));
     }
 
     private static String trace(Throwable failure) {

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.load;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -164,7 +165,7 @@ public final class ImportJob implements AutoCloseable {
     /** Whether the error shows that an administrator has cancelled the job. */
     static boolean isCancellation(Exception e) {
         return e instanceof KeySpaceException known
-                ? known.kind() == KeySpaceException.Kind.CANCELLED
+                ? known.kind() == FailureKind.CANCELLED
                 : e instanceof SQLException sql && "57014".equals(sql.getSQLState());
     }
 

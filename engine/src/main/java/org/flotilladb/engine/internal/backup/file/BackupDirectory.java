@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.backup.file;
 
+import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,6 @@ public final class BackupDirectory {
     }
 
     static KeySpaceException refused(String message) {
-        return new KeySpaceException(KeySpaceException.Kind.REFUSED, message);
+        return new KeySpaceException(FailureKind.REFUSED, message);
     }
 }

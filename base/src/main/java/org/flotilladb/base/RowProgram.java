@@ -1,7 +1,9 @@
-package org.flotilladb.region.runtime;
+package org.flotilladb.base;
+
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces the rows of one scan request to a result, such as a sum. The layer above defines the programs and their results; for a Store
+ * Reduces the rows of one scan request to a result, such as a sum. The engine defines the programs and their results; for a Store
  * both are bytes. The time for a row and the size of the result must be bounded. Used by one thread.
  */
 public interface RowProgram {
@@ -9,7 +11,7 @@ public interface RowProgram {
     boolean add(byte[] key, byte[] value);
 
     /** A key below which the program needs no further rows, or null. */
-    default byte[] nextKey() {
+    default byte @Nullable [] nextKey() {
         return null;
     }
 
