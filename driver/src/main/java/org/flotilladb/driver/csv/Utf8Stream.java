@@ -1,5 +1,7 @@
 package org.flotilladb.driver.csv;
 
+import java.util.Arrays;
+import org.flotilladb.base.TextEncodings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -11,7 +13,7 @@ import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Converts a text file to UTF-8. The byte-order mark determines the encoding; the default is UTF-8. Invalid bytes cause
+ * Converts a text file to UTF-8. Its first bytes determine the encoding; the default is UTF-8. Invalid bytes cause
  * an error.
  */
 final class Utf8Stream extends InputStream {
@@ -33,7 +35,7 @@ final class Utf8Stream extends InputStream {
         this.name = name;
         encoded.limit(0);
         fill();
-        decoder = charset()
+        decoder = TextEncodings.markedOrUtf8(Arrays.copyOf(encoded.array(), encoded.limit()))
                 .newDecoder()
                 .onMalformedInput(CodingErrorAction.REPORT)
                 .onUnmappableCharacter(CodingErrorAction.REPORT);
@@ -56,16 +58,6 @@ final class Utf8Stream extends InputStream {
                 file.close();
             }
         }
-    }
-
-    private Charset charset() {
-        int first = encoded.remaining() < 2 ? 0 : (encoded.get(0) & 0xFF) << 8 | encoded.get(1) & 0xFF;
-        if (first != 0xFEFF && first != 0xFFFE) {
-            return StandardCharsets.UTF_8;
-        }
-        encoded.position(2);
-        position = 2;
-        return first == 0xFEFF ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_16LE;
     }
 
     /** Reads until the buffer is full or the file ends. */

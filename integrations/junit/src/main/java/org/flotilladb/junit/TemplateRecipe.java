@@ -1,5 +1,6 @@
 package org.flotilladb.junit;
 
+import org.flotilladb.base.TextEncodings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Modifier;
@@ -95,10 +96,8 @@ record TemplateRecipe(List<Class<? extends DatabaseSetup>> setup, List<String> s
     }
 
     private static String decode(byte[] bytes) throws IOException {
-        // Both byte order marks of UTF-16 begin with a byte that UTF-8 never has.
-        boolean isUtf16 = bytes.length > 1 && (bytes[0] ^ bytes[1]) == 1 && (bytes[0] | 1) == -1;
         try {
-            return (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
+            return TextEncodings.markedOrUtf8(bytes)
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
                     .toString()

@@ -1,5 +1,6 @@
 package org.flotilladb.server.cli.transfer.format;
 
+import org.flotilladb.base.TextEncodings;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.FileInputStream;
@@ -77,9 +78,14 @@ public final class SourceFile implements Closeable {
         return file;
     }
 
-    /** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
+    /** Null unless the first bytes show it. */
+Charset markedEncoding() throws IOException {
+return TextEncodings.marked(head().getBytes(StandardCharsets.ISO_8859_1));
+}
+
+/** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
     public SourceFile withAsciiBytes() throws IOException {
-        Charset marked = TextEncoding.marked(head());
+        Charset marked = markedEncoding();
         if (marked == null || marked.equals(StandardCharsets.UTF_8)) {
             return this;
         }

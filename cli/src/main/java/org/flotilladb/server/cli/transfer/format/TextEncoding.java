@@ -27,7 +27,7 @@ final class TextEncoding {
 
     /** @param given the value of {@code --encoding}, or null */
     static Charset of(SourceFile file, String given) throws IOException {
-        Charset stated = given != null ? named(given) : marked(file.head());
+        Charset stated = given != null ? named(given) : file.markedEncoding();
         Charset first = stated != null ? stated : StandardCharsets.UTF_8;
         Flaw flaw = firstFlaw(file, first);
         if (flaw == null) {
@@ -51,28 +51,6 @@ final class TextEncoding {
             throw new UsageException(
                     "there is no encoding '" + name + "'; examples are UTF-8, UTF-16, windows-1252 and Shift_JIS");
         }
-    }
-
-    /** Returns the encoding that a byte order mark or the zero bytes of UTF-16 show, or null. */
-    static Charset marked(String head) {
-        if (head.startsWith("\u00ff\u00fe\0\0")) {
-            return Charset.forName("UTF-32LE");
-        } else if (head.startsWith("\0\0\u00fe\u00ff")) {
-            return Charset.forName("UTF-32BE");
-        } else if (head.startsWith("\u00ef\u00bb\u00bf")) {
-            return StandardCharsets.UTF_8;
-        } else if (head.startsWith("\u00ff\u00fe") || hasZeros(head, 1)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        return head.startsWith("\u00fe\u00ff") || hasZeros(head, 0) ? StandardCharsets.UTF_16BE : null;
-    }
-
-    private static boolean hasZeros(String head, int parity) {
-        int[] zeros = new int[2];
-        for (int i = 0; i < head.length(); i++) {
-            zeros[i % 2] += head.charAt(i) == 0 ? 1 : 0;
-        }
-        return zeros[parity] > head.length() / 10 && zeros[parity] > 4 * zeros[1 - parity];
     }
 
     private record Flaw(long line, boolean followsNonAscii) {}
