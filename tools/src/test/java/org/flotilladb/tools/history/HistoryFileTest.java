@@ -53,8 +53,8 @@ class HistoryFileTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "``| line 1 is not of a history: a value is missing at character 1",
-                "hello| line 1 is not of a history: a whole number is missing at character 1",
+                "``| line 1 is not of a history: a line is not a JSON object",
+                "hello| line 1 is not of a history: it is no valid JSON near character 6",
                 "[1]| line 1 is not of a history: a line is not a JSON object",
                 "{}| line 1 is not of a history: the first line has no \"flotilla-history\"",
                 "{\"flotilla-history\":9}| line 1 is not of a history: it has format 9, but this release reads format 1",
