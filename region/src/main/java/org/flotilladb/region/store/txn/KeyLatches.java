@@ -33,44 +33,13 @@ public final class KeyLatches {
         }
     }
 
-    /** The exclusive latches of a large proposal, in ascending order. They are acquired and released in one step. */
-    private record Run(List<LatchedKey> keys, Latch latch) {
-
-        /** The first key at or above this one, or null. */
-        byte[] ceiling(byte[] key) {
-            if (Arrays.compareUnsigned(key, keys.get(keys.size() - 1).key()) > 0) {
-                return null;
-            }
-            int at = Collections.binarySearch(keys, new LatchedKey(key, false), BY_KEY);
-            return keys.get(at < 0 ? -at - 1 : at).key();
-        }
-    }
-
-    private static final Comparator<LatchedKey> BY_KEY = Comparator.comparing(LatchedKey::key, Arrays::compareUnsigned);
-
-    static final int MIN_RUN_KEYS = 32;
-
-    /** Each lookup searches all runs. */
-    private static final int MAX_RUNS = 8;
-
     private final ConcurrentSkipListMap<byte[], Latch> held = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final List<Run> runs = new CopyOnWriteArrayList<>();
+    
+private Latch find(byte[] key) {
+return held.isEmpty() ? null : held.get(key);
+}
 
-    private Latch find(byte[] key) {
-        Latch inRun = findInRuns(key);
-        return inRun != null || held.isEmpty() ? inRun : held.get(key);
-    }
-
-    private Latch findInRuns(byte[] key) {
-        for (Run run : runs) {
-            if (Arrays.equals(run.ceiling(key), key)) {
-                return run.latch;
-            }
-        }
-        return null;
-    }
-
-    /** Whether an entry that needs the key, exclusively or shared, must wait. */
+/** Whether an entry that needs the key, exclusively or shared, must wait. */
     boolean blocks(byte[] key, boolean shared) {
         Latch latch = find(key);
         return latch != null && (latch.exclusive != null || !shared);
@@ -86,32 +55,13 @@ public final class KeyLatches {
         return find(key) != null;
     }
 
-    /** The caller must not change the list, and passes the same one to {@link #release}. */
     void acquire(List<LatchedKey> keys, Hold hold) {
-        if (runs.size() < MAX_RUNS && isFreeRun(keys)) {
-            runs.add(new Run(keys, new Latch(hold, 0)));
-        } else {
-            keys.forEach(key -> acquire(key.key(), hold, key.shared()));
-        }
-    }
+keys.forEach(key -> acquire(key.key(), hold, key.shared()));
+}
 
-    private boolean isFreeRun(List<LatchedKey> keys) {
-        boolean isRun = keys.size() >= MIN_RUN_KEYS;
-        for (int i = 0; isRun && i < keys.size(); i++) {
-            LatchedKey key = keys.get(i);
-            isRun = !key.shared()
-                    && !holds(key.key())
-                    && (i == 0 || Arrays.compareUnsigned(keys.get(i - 1).key(), key.key()) < 0);
-        }
-        return isRun;
-    }
-
-    private void acquire(byte[] key, Hold hold, boolean shared) {
-        Latch latch = findInRuns(key);
-        if (latch == null) {
-            latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
-        }
-        if (latch == null || latch.exclusive == hold) {
+private void acquire(byte[] key, Hold hold, boolean shared) {
+Latch latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
+if (latch == null || latch.exclusive == hold) {
             return;
         }
         if (!shared || latch.exclusive != null) {
@@ -121,14 +71,11 @@ public final class KeyLatches {
         held.put(key, new Latch(null, latch.shared + 1));
     }
 
-    @SuppressWarnings("ReferenceEquality") // The list stands for its proposal.
     void release(List<LatchedKey> keys) {
-        if (keys.size() < MIN_RUN_KEYS || !runs.removeIf(run -> run.keys == keys)) {
-            keys.forEach(key -> release(key.key(), key.shared()));
-        }
-    }
+keys.forEach(key -> release(key.key(), key.shared()));
+}
 
-    private void release(byte[] key, boolean shared) {
+private void release(byte[] key, boolean shared) {
         if (!shared) {
             held.remove(key);
             return;
@@ -162,27 +109,19 @@ public final class KeyLatches {
      * timestamp.
      */
     public byte[] firstHiding(byte[] start, byte[] end, long readTs, long ownStartTs) {
-        byte[] first = null;
         byte[] bound = end == null || end.length == 0 ? null : end;
-        for (Run run : runs) {
-            byte[] key = run.latch.hides(readTs, ownStartTs) ? run.ceiling(start) : null;
-            if (key != null && (bound == null || Arrays.compareUnsigned(key, bound) < 0)) {
-                first = key;
-                bound = key;
-            }
-        }
-        if (!held.isEmpty()) {
+if (!held.isEmpty()) {
             for (var entry : (bound == null ? held.tailMap(start) : held.subMap(start, bound)).entrySet()) {
                 if (entry.getValue().hides(readTs, ownStartTs)) {
                     return entry.getKey();
                 }
             }
         }
-        return first;
+        return null;
     }
 
     void clear() {
         held.clear();
-        runs.clear();
+        
     }
 }

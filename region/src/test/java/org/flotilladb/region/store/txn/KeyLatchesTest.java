@@ -70,9 +70,9 @@ class KeyLatchesTest {
 
     @Test
     void keyOfLargeProposalCannotBeLatchedAgain() {
-        latches.acquire(exclusive(IntStream.range(0, KeyLatches.MIN_RUN_KEYS)), new KeyLatches.Hold(1, 0));
+        latches.acquire(exclusive(IntStream.range(0, 32)), new KeyLatches.Hold(1, 0));
 
-        for (int count : new int[] {1, KeyLatches.MIN_RUN_KEYS}) {
+        for (int count : new int[] {1, 32}) {
             assertThrows(
                     IllegalStateException.class,
                     () -> latches.acquire(exclusive(IntStream.range(5, 5 + count)), new KeyLatches.Hold(2, 0)));
@@ -81,7 +81,7 @@ class KeyLatchesTest {
 
     @Test
     void clearEndsTheLatchesOfLargeProposal() {
-        latches.acquire(exclusive(IntStream.range(0, KeyLatches.MIN_RUN_KEYS)), new KeyLatches.Hold(1, 0));
+        latches.acquire(exclusive(IntStream.range(0, 32)), new KeyLatches.Hold(1, 0));
 
         latches.clear();
 
