@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.blocks;
 
+import org.flotilladb.region.store.mvcc.KeyTree;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,7 +39,8 @@ final class BlockCache {
     private final BlockSettings settings;
     private final boolean keepsLiveRows;
     private final FailPoints failPoints;
-    private final SlotIndex slots = new SlotIndex();
+    /** By the start of their blocks. One thread at a time changes them. */
+private volatile KeyTree<BlockSlot> slots = new KeyTree<>();
     private final SlotQueue probation = new SlotQueue();
     private final SlotQueue proven = new SlotQueue();
 
@@ -292,13 +294,13 @@ final class BlockCache {
         }
         BlockSlot slot = new BlockSlot(block, ticks, loads);
         // First, because a reader may run out of heap here, and the Store continues then.
-        slots.add(slot);
+        slots = slots.with(slot.start(), slot);
         // To load a merged block again takes much longer than its size suggests.
         (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
     }
 
     private void remove(BlockSlot slot) {
-        slots.remove(slot);
+        slots = slots.without(slot.start());
         Objects.requireNonNull(slot.queue).remove(slot);
     }
 

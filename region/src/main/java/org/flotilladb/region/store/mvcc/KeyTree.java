@@ -1,26 +1,32 @@
-package org.flotilladb.region.store.blocks;
+package org.flotilladb.region.store.mvcc;
 
 import java.util.Arrays;
 import java.util.function.Predicate;
-import org.flotilladb.region.store.mvcc.KeySpan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots of a {@link BlockCache} by the start of their blocks: a B+ tree whose changes copy one path. A lookup has a
- * tenth of the cache misses of a skip list. One thread at a time changes the index, and any thread reads it.
+ * An immutable map from keys to values: a B+ tree whose changes copy one path. A lookup has a tenth of the cache misses of a skip list.
  */
-final class SlotIndex {
-    private static final int MAX_ITEMS = 32;
-    private static final Node EMPTY = new Node(new byte[0][], new Object[0], BlockRow.NONE, new long[0]);
+public final class KeyTree<V> {
+private static final int MAX_ITEMS = 32;
+    private static final Node EMPTY = new Node(new byte[0][], new Object[0], new byte[0], new long[0]);
 
-    private volatile Node root = EMPTY;
+    private final Node root;
+
+public KeyTree() {
+this(EMPTY);
+}
+
+private KeyTree(Node root) {
+this.root = root;
+}
 
     /** Immutable. Nodes that become small are not joined. */
     private static final class Node {
         /** The first key of each item. */
         final byte[][] keys;
 
-        /** Slots or nodes. */
+        /** Values or nodes. */
         final Object[] items;
 
         /** What all keys start with, and the next eight bytes of each. */
@@ -81,8 +87,12 @@ final class SlotIndex {
             return low;
         }
 
-        /** Replaces some items. Returns no node if none is left, and two if they are too many. */
-        Node[] splice(int at, int removed, Object[] added) {
+        /**
+ * Replaces some items. Returns no node if none is left, and two if they are too many.
+ *
+ * @param key that of an added value
+ */
+Node[] splice(int at, int removed, Object[] added, byte[] key) {
             int count = items.length - removed + added.length;
             if (count == 0) {
                 return new Node[0];
@@ -95,7 +105,7 @@ final class SlotIndex {
             System.arraycopy(items, at + removed, nextItems, count - tail, tail);
             System.arraycopy(heads, at + removed, nextHeads, count - tail, tail);
             for (int i = 0; i < added.length; i++) {
-                nextKeys[at + i] = added[i] instanceof Node node ? node.keys[0] : ((BlockSlot) added[i]).start();
+                nextKeys[at + i] = added[i] instanceof Node node ? node.keys[0] : key;
                 nextItems[at + i] = added[i];
                 nextHeads[at + i] = head(nextKeys[at + i], prefix.length);
             }
@@ -113,81 +123,83 @@ final class SlotIndex {
         }
     }
 
-    /** The last slot that starts below a key, or at it. Null is above all keys. */
-    @Nullable
-    BlockSlot below(byte @Nullable [] key, boolean orEqual) {
-        Object item = root;
-        while (item instanceof Node node) {
-            int count = node.countBelow(key, orEqual);
-            item = count == 0 ? null : node.items[count - 1];
-        }
-        return (BlockSlot) item;
-    }
+public boolean isEmpty() {
+return root == EMPTY;
+}
 
-    /** The first slot that starts above a key. */
-    @Nullable
-    BlockSlot above(byte[] key) {
-        Object next = null;
-        for (Object item = root; item instanceof Node node; ) {
-            int count = node.countBelow(key, true);
-            next = count < node.items.length ? node.items[count] : next;
-            item = count == 0 ? null : node.items[count - 1];
-        }
-        while (next instanceof Node node) {
-            next = node.items[0];
-        }
-        return (BlockSlot) next;
-    }
+/** The value of the last key below this one, or at it. Null is above all keys. */
+public @Nullable V below(byte @Nullable [] key, boolean orEqual) {
+Object item = root;
+while (item instanceof Node node) {
+int count = node.countBelow(key, orEqual);
+item = count == 0 ? null : node.items[count - 1];
+}
+return value(item);
+}
 
-    /** Passes the slots that start in a span to a visitor, in their order, until it returns false. */
-    void visit(KeySpan span, Predicate<BlockSlot> visitor) {
-        visit(root, span.start(), span.end(), visitor);
-    }
+/** The value of the first key above this one. */
+public @Nullable V above(byte[] key) {
+Object next = null;
+for (Object item = root; item instanceof Node node; ) {
+int count = node.countBelow(key, true);
+next = count < node.items.length ? node.items[count] : next;
+item = count == 0 ? null : node.items[count - 1];
+}
+while (next instanceof Node node) {
+next = node.items[0];
+}
+return value(next);
+}
 
-    /** @param start null if the whole node lies above it; likewise the end */
-    private static boolean visit(
-            Node node, byte @Nullable [] start, byte @Nullable [] end, Predicate<BlockSlot> visitor) {
-        boolean isLeaf = node == EMPTY || node.items[0] instanceof BlockSlot;
-        int first = start == null
-                ? 0
-                : isLeaf ? node.countBelow(start, false) : Math.max(0, node.countBelow(start, true) - 1);
-        int last = node.countBelow(end, false) - 1;
-        for (int at = first; at <= last; at++) {
-            Object item = node.items[at];
-            boolean continues = isLeaf
-                    ? visitor.test((BlockSlot) item)
-                    : visit((Node) item, at == first ? start : null, at == last ? end : null, visitor);
-            if (!continues) {
-                return false;
-            }
-        }
-        return true;
-    }
+@SuppressWarnings("unchecked")
+private V value(Object item) {
+return (V) item;
+}
 
-    /** No other slot may have the same start. */
-    void add(BlockSlot slot) {
-        setRoot(change(root, slot, true));
-    }
+/** Passes the values of the keys in a span to a visitor, in their order, until it returns false. */
+public void visit(KeySpan span, Predicate<V> visitor) {
+visit(root, span.start(), span.end(), visitor);
+}
 
-    /** The index must contain the slot. */
-    void remove(BlockSlot slot) {
-        setRoot(change(root, slot, false));
-    }
+/** @param start null if the whole node lies above it; likewise the end */
+private boolean visit(Node node, byte @Nullable [] start, byte @Nullable [] end, Predicate<V> visitor) {
+boolean isLeaf = node == EMPTY || !(node.items[0] instanceof Node);
+int first = start == null ? 0 : isLeaf ? node.countBelow(start, false) : Math.max(0, node.countBelow(start, true) - 1);
+int last = node.countBelow(end, false) - 1;
+for (int at = first; at <= last; at++) {
+Object item = node.items[at];
+boolean continues = isLeaf ? visitor.test(value(item)) : visit((Node) item, at == first ? start : null, at == last ? end : null, visitor);
+if (!continues) {
+return false;
+}
+}
+return true;
+}
 
-    private static Node[] change(Node node, BlockSlot slot, boolean adds) {
-        int count = node.countBelow(slot.start(), true);
-        int at = Math.max(0, count - 1);
-        if (node != EMPTY && node.items[at] instanceof Node child) {
-            return node.splice(at, 1, change(child, slot, adds));
-        }
-        return adds ? node.splice(count, 0, new Object[] {slot}) : node.splice(at, 1, EMPTY.items);
-    }
+/** Adds a key, or replaces its value. */
+public KeyTree<V> with(byte[] key, V value) {
+return changed(key, new Object[] {value});
+}
 
-    private void setRoot(Node[] nodes) {
-        Node top = nodes.length == 0 ? EMPTY : nodes.length == 1 ? nodes[0] : EMPTY.splice(0, 0, nodes)[0];
-        while (top.items.length == 1 && top.items[0] instanceof Node only) {
-            top = only;
-        }
-        root = top;
-    }
+public KeyTree<V> without(byte[] key) {
+return changed(key, EMPTY.items);
+}
+
+private KeyTree<V> changed(byte[] key, Object[] values) {
+Node[] nodes = change(root, key, values);
+Node top = nodes.length == 0 ? EMPTY : nodes.length == 1 ? nodes[0] : EMPTY.splice(0, 0, nodes, key)[0];
+while (top.items.length == 1 && top.items[0] instanceof Node only) {
+top = only;
+}
+return new KeyTree<>(top);
+}
+
+private static Node[] change(Node node, byte[] key, Object[] values) {
+int count = node.countBelow(key, true);
+int at = Math.max(0, count - 1);
+if (node != EMPTY && node.items[at] instanceof Node child) {
+return node.splice(at, 1, change(child, key, values), key);
+}
+return count > 0 && Arrays.equals(node.keys[at], key) ? node.splice(at, 1, values, key) : node.splice(count, 0, values, key);
+}
 }
