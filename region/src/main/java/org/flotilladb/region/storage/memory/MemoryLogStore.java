@@ -23,7 +23,19 @@ public final class MemoryLogStore implements LogStore {
         this.onSync = onSync;
     }
 
-    @Override
+    /** Returns an independent store with the same logs. */
+public synchronized MemoryLogStore copy() {
+MemoryLogStore copy = new MemoryLogStore(onSync);
+logs.forEach((groupId, log) -> {
+Log same = copy.log(groupId);
+same.hardState = log.hardState;
+same.beginAfter(log.truncatedIndex, log.truncatedTerm);
+same.entries.addAll(log.entries);
+});
+return copy;
+}
+
+@Override
     public synchronized List<Long> groups() {
         return List.copyOf(logs.keySet());
     }

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation.runtime;
 
+import org.flotilladb.region.storage.memory.MemoryLogStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -47,8 +48,8 @@ public final class SimLogStore implements LogStore {
     };
 
     private final FaultCounts faults;
-    private TreeMap<Long, Log> durable = new TreeMap<>();
-    private TreeMap<Long, Log> live = new TreeMap<>();
+    private final MemoryLogStore durable = new MemoryLogStore();
+private MemoryLogStore live = new MemoryLogStore();
     private final List<Batch> unsynced = new ArrayList<>();
     private Observer observer = NO_OBSERVER;
     private DiskDefect defect;
@@ -93,69 +94,42 @@ public final class SimLogStore implements LogStore {
             makeDurable(unsynced.get(i));
         }
         unsynced.clear();
-        live = copy(durable);
+        live = durable.copy();
         crashAtWrite = -1;
         crashing = null;
         failAtWrite = -1;
     }
 
     private void makeDurable(Batch batch) {
-        batch.apply(durable, null);
-        for (Appended appended : batch.appended) {
-            observer.durable(appended.groupId, appended.entries);
-        }
-    }
-
-    private static TreeMap<Long, Log> copy(TreeMap<Long, Log> logs) {
-        TreeMap<Long, Log> result = new TreeMap<>();
-        logs.forEach((id, log) -> result.put(id, log.copy()));
-        return result;
+        batch.apply(durable, NO_OBSERVER);
+        for (Change change : batch.changes) {
+if (change instanceof Appended appended) {
+observer.durable(appended.groupId, appended.entries);
+}
+}
     }
 
     @Override
-    public List<Long> groups() {
-        return List.copyOf(live.keySet());
-    }
+public List<Long> groups() {
+return live.groups();
+}
 
-    @Override
-    public GroupState load(long groupId) {
-        Log log = live.get(groupId);
-        if (log == null) {
-            return null;
-        }
-        return new GroupState(
-                log.hardState, log.truncatedIndex + 1, log.lastIndex(), log.truncatedIndex, log.truncatedTerm);
-    }
+@Override
+public GroupState load(long groupId) {
+return live.load(groupId);
+}
 
-    @Override
-    public List<Entry> entries(long groupId, long low, long highExclusive, long maxSizeBytes) {
-        Log log = live.get(groupId);
-        List<Entry> result = new ArrayList<>();
-        long size = 0;
-        for (long i = low; i < highExclusive; i++) {
-            if (log == null || low <= log.truncatedIndex || i > log.lastIndex()) {
-                throw new StorageException(
-                        StorageException.Kind.CORRUPT,
-                        "simulated disk: entry " + i + " of group " + groupId + " is missing");
-            }
-            Entry entry = log.entries.get((int) (i - log.truncatedIndex - 1));
-            size += entry.data().length;
-            if (!result.isEmpty() && size > maxSizeBytes) {
-                break;
-            }
-            result.add(entry);
-        }
-        return result;
-    }
+@Override
+public List<Entry> entries(long groupId, long low, long highExclusive, long maxSizeBytes) {
+return live.entries(groupId, low, highExclusive, maxSizeBytes);
+}
 
-    @Override
-    public long sizeBytes(long groupId, long low, long highExclusive) {
-        return entries(groupId, low, highExclusive, Long.MAX_VALUE).stream()
-                .mapToLong(entry -> entry.data().length)
-                .sum();
-    }
+@Override
+public long sizeBytes(long groupId, long low, long highExclusive) {
+return live.sizeBytes(groupId, low, highExclusive);
+}
 
-    @Override
+@Override
     public LogBatch batch() {
         return new Batch();
     }
@@ -171,9 +145,7 @@ public final class SimLogStore implements LogStore {
         }
         boolean crash = crashAtWrite >= 0 && crashAtWrite-- == 0;
         Batch written = (Batch) batch;
-        if (defect == DiskDefect.VOTE_FORGOTTEN) {
-            written.forgetVotes();
-        }
+        
         written.apply(live, observer);
         unsynced.add(written);
         if (crash) {
@@ -205,127 +177,73 @@ public final class SimLogStore implements LogStore {
     @Override
     public void close() {}
 
-    private static final class Log {
-        HardState hardState = new HardState(0, 0, 0);
-        long truncatedIndex;
-        long truncatedTerm;
-        List<Entry> entries = new ArrayList<>();
+/** One change of one log. */
+private interface Change {
+void addTo(LogBatch batch);
+}
 
-        long lastIndex() {
-            return truncatedIndex + entries.size();
-        }
+private record Appended(long groupId, List<Entry> entries) implements Change {
+@Override
+public void addTo(LogBatch batch) {
+batch.append(groupId, entries);
+}
 
-        long term(long index) {
-            if (index == truncatedIndex) {
-                return truncatedTerm;
-            }
-            return index < truncatedIndex || index > lastIndex()
-                    ? -1
-                    : entries.get((int) (index - truncatedIndex - 1)).term();
-        }
+/** The term of the entry before the first one, or -1. */
+long previousTerm(LogStore logs) {
+long index = entries.get(0).index() - 1;
+GroupState state = logs.load(groupId);
+if (state == null || index == state.truncatedIndex()) {
+return state == null ? 0 : state.truncatedTerm();
+}
+return index < state.truncatedIndex() || index > state.lastIndex() ? -1 : logs.entries(groupId, index, index + 1, 0).get(0).term();
+}
+}
 
-        Log copy() {
-            Log copy = new Log();
-            copy.hardState = hardState;
-            copy.truncatedIndex = truncatedIndex;
-            copy.truncatedTerm = truncatedTerm;
-            copy.entries = new ArrayList<>(entries);
-            return copy;
-        }
-    }
+private final class Batch implements LogBatch {
+private final List<Change> changes = new ArrayList<>();
 
-    /** One change of one log. */
-    private interface Change {
-        void apply(TreeMap<Long, Log> logs, Observer listener);
-    }
+void apply(LogStore logs, Observer listener) {
+for (Change change : changes) {
+if (change instanceof Appended appended) {
+listener.appended(appended.groupId, appended.entries, appended.previousTerm(logs));
+}
+LogBatch one = logs.batch();
+change.addTo(one);
+logs.write(one, false);
+}
+}
 
-    private record Appended(long groupId, List<Entry> entries) {}
+@Override
+public void append(long groupId, List<Entry> entries) {
+if (!entries.isEmpty()) {
+changes.add(new Appended(groupId, List.copyOf(entries)));
+}
+}
 
-    private record HardStateChange(long groupId, HardState state) implements Change {
-        @Override
-        public void apply(TreeMap<Long, Log> logs, Observer listener) {
-            logs.computeIfAbsent(groupId, id -> new Log()).hardState = state;
-        }
-    }
+@Override
+public void setHardState(long groupId, HardState state) {
+HardState stored = defect == DiskDefect.VOTE_FORGOTTEN ? new HardState(state.term(), 0, state.commit(), state.promiseNs()) : state;
+changes.add(batch -> batch.setHardState(groupId, stored));
+}
 
-    private static final class Batch implements LogBatch {
-        private final List<Change> changes = new ArrayList<>();
-        private final List<Appended> appended = new ArrayList<>();
+@Override
+public void truncate(long groupId, long index, long term) {
+changes.add(batch -> batch.truncate(groupId, index, term));
+}
 
-        void apply(TreeMap<Long, Log> logs, Observer listener) {
-            for (Change change : changes) {
-                change.apply(logs, listener);
-            }
-        }
+@Override
+public void beginAfter(long groupId, long index, long term) {
+changes.add(batch -> batch.beginAfter(groupId, index, term));
+}
 
-        void forgetVotes() {
-            changes.replaceAll(change -> change instanceof HardStateChange hard
-                    ? new HardStateChange(
-                            hard.groupId,
-                            new HardState(hard.state.term(), 0, hard.state.commit(), hard.state.promiseNs()))
-                    : change);
-        }
+@Override
+public void delete(long groupId) {
+changes.add(batch -> batch.delete(groupId));
+}
 
-        @Override
-        public void append(long groupId, List<Entry> entries) {
-            List<Entry> copy = List.copyOf(entries);
-            if (copy.isEmpty()) {
-                return;
-            }
-            appended.add(new Appended(groupId, copy));
-            changes.add((logs, listener) -> {
-                Log log = logs.computeIfAbsent(groupId, id -> new Log());
-                long first = copy.get(0).index();
-                int keep = (int) (first - log.truncatedIndex - 1);
-                if (keep < 0 || keep > log.entries.size()) {
-                    throw new IllegalStateException("group " + groupId + ": append at " + first + " after "
-                            + log.lastIndex() + " leaves a gap");
-                }
-                if (listener != null) {
-                    listener.appended(groupId, copy, log.term(first - 1));
-                }
-                log.entries.subList(keep, log.entries.size()).clear();
-                log.entries.addAll(copy);
-            });
-        }
-
-        @Override
-        public void setHardState(long groupId, HardState hardState) {
-            changes.add(new HardStateChange(groupId, hardState));
-        }
-
-        @Override
-        public void truncate(long groupId, long index, long term) {
-            changes.add((logs, listener) -> {
-                Log log = logs.computeIfAbsent(groupId, id -> new Log());
-                if (index <= log.truncatedIndex) {
-                    return;
-                }
-                int drop = (int) Math.min(log.entries.size(), index - log.truncatedIndex);
-                log.entries.subList(0, drop).clear();
-                log.truncatedIndex = index;
-                log.truncatedTerm = term;
-            });
-        }
-
-        @Override
-        public void beginAfter(long groupId, long index, long term) {
-            changes.add((logs, listener) -> {
-                Log log = logs.computeIfAbsent(groupId, id -> new Log());
-                log.entries.clear();
-                log.truncatedIndex = index;
-                log.truncatedTerm = term;
-            });
-        }
-
-        @Override
-        public void delete(long groupId) {
-            changes.add((logs, listener) -> logs.remove(groupId));
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return changes.isEmpty();
-        }
-    }
+@Override
+public boolean isEmpty() {
+return changes.isEmpty();
+}
+}
 }
