@@ -101,12 +101,11 @@ class ArchitectureTest {
                 ROOT + from,
                 "java..",
                 "com.google.protobuf..",
-                "org.slf4j..",
-                "org.flotilladb.proto..",
+                "org.slf4j..", "org.jspecify..", "org.flotilladb.base", "org.flotilladb.proto..",
                 "org.flotilladb.raft.."));
         Arrays.stream(to).forEach(each -> allowed.add(ROOT + each));
         if (ROCKSDB.equals(ROOT + from)) {
-            allowed.addAll(List.of("org.rocksdb..", "org.flotilladb.base", "javax.management"));
+            allowed.addAll(List.of("org.rocksdb..", "javax.management"));
         }
         return classes()
                 .that()
