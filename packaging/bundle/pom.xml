@@ -10,7 +10,7 @@
   </parent>
   <artifactId>flotilla</artifactId>
   <name>Flotilla :: bundle</name>
-  <description>The one dependency of an application: driver, embedded databases and nodes, with H2, Netty and protobuf relocated.</description>
+  <description>The one dependency of an application: driver, embedded databases and nodes, with H2, Netty, protobuf and ASM relocated.</description>
 
   <properties>
     <!-- This module rewrites classes. -->
@@ -22,8 +22,7 @@
     <!-- The two libraries that stay outside the jar. -->
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <!-- The scope keeps these out of the published pom. -->
-    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><scope>test</scope></dependency>
+    <!-- The scope keeps this out of the published pom. -->
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -94,6 +93,7 @@
                 <relocation><pattern>org.h2</pattern><shadedPattern>org.flotilladb.shaded.h2</shadedPattern></relocation>
                 <relocation><pattern>io.netty</pattern><shadedPattern>org.flotilladb.shaded.netty</shadedPattern></relocation>
                 <relocation><pattern>com.google.protobuf</pattern><shadedPattern>org.flotilladb.shaded.protobuf</shadedPattern></relocation>
+                <relocation><pattern>org.objectweb.asm</pattern><shadedPattern>org.flotilladb.shaded.asm</shadedPattern></relocation>
               </relocations>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />

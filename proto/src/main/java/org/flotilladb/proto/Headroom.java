@@ -1,5 +1,8 @@
 package org.flotilladb.proto;
 
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.ClassWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -42,7 +45,7 @@ public final class Headroom {
         try {
             MethodHandles.Lookup probe = MethodHandles.lookup().defineHiddenClass(probeClass(stackBytes), true);
             largeFrame = probe.findStatic(probe.lookupClass(), "length", MethodType.methodType(int.class, int[].class));
-        } catch (ReflectiveOperationException | IOException e) {
+        } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot define the probe of the stack", e);
         }
     }
@@ -51,36 +54,18 @@ public final class Headroom {
      * A class file with the method {@code static int length(int[] array)}, which declares many unused variables. The JVM checks at each call
      * that their frame would fit, also in compiled code. That takes nanoseconds, and a recursion of the same size microseconds.
      */
-    private static byte[] probeClass(int stackBytes) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream out = new DataOutputStream(bytes);
-        String[] texts = {
-            Headroom.class.getName().replace('.', '/') + "Probe", "java/lang/Object", "length", "([I)I", "Code"
-        };
-        // The magic number, version 61, and the number of constants plus 1.
-        writeShorts(out, 0xcafe, 0xbabe, 0, 61, texts.length + 3);
-        for (String text : texts) {
-            out.writeByte(1);
-            out.writeUTF(text);
-        }
-        // Constants 6 and 7 are the classes with the first two names.
-        out.write(new byte[] {7, 0, 1, 7, 0, 2});
-        // A final class without interfaces and fields. Its one static method has the attribute Code of 15 bytes.
-        writeShorts(out, 0x10, 6, 7, 0, 0, 1, 0x08, 3, 4, 1, 5, 0, 15);
-        // The sizes of operands, variables and code; then aload_0, arraylength, ireturn; no handlers or attributes.
-        writeShorts(out, 1, stackBytes / Long.BYTES, 0, 3);
-        out.write(new byte[] {0x2a, (byte) 0xbe, (byte) 0xac});
-        writeShorts(out, 0, 0, 0);
-        return bytes.toByteArray();
-    }
+    private static byte[] probeClass(int stackBytes) {
+ClassWriter file = new ClassWriter(0);
+file.visit(Opcodes.V17, Opcodes.ACC_FINAL, Headroom.class.getName().replace('.', '/') + "Probe", null, "java/lang/Object", null);
+MethodVisitor code = file.visitMethod(Opcodes.ACC_STATIC, "length", "([I)I", null, null);
+code.visitVarInsn(Opcodes.ALOAD, 0);
+code.visitInsn(Opcodes.ARRAYLENGTH);
+code.visitInsn(Opcodes.IRETURN);
+code.visitMaxs(1, stackBytes / Long.BYTES);
+return file.toByteArray();
+}
 
-    private static void writeShorts(DataOutputStream out, int... values) throws IOException {
-        for (int value : values) {
-            out.writeShort(value);
-        }
-    }
-
-    /** Throws the StackOverflowError now that would otherwise occur within the work. */
+/** Throws the StackOverflowError now that would otherwise occur within the work. */
     void requireStack() {
         try {
             int unused = (int) largeFrame.invokeExact(NO_VALUES);

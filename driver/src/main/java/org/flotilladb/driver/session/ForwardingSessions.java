@@ -1,5 +1,9 @@
 package org.flotilladb.driver.session;
 
+import org.objectweb.asm.Type;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.ClassWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -18,14 +22,12 @@ import org.h2.engine.Session;
  */
 final class ForwardingSessions {
 
-    private static final String NAME = Session.class.getName() + "OfFlotilla";
-    private static final Constructor<?> CONSTRUCTOR = define();
+    private static final String PARENT = Type.getInternalName(Session.class);
+private static final String NAME = PARENT + "OfFlotilla";
+private static final Type TARGET = Type.getType(H2SessionMethods.class);
+private static final Constructor<?> CONSTRUCTOR = define();
 
-    private final ByteArrayOutputStream constantBytes = new ByteArrayOutputStream();
-    private final DataOutputStream constants = new DataOutputStream(constantBytes);
-    private int constantCount;
-
-    private ForwardingSessions() {}
+private ForwardingSessions() {}
 
     static Session of(H2SessionMethods target) {
         try {
@@ -38,113 +40,49 @@ final class ForwardingSessions {
     private static Constructor<?> define() {
         try {
             return MethodHandles.privateLookupIn(Session.class, MethodHandles.lookup())
-                    .defineClass(new ForwardingSessions().classFile())
+                    .defineClass(classFile())
                     .getConstructor(H2SessionMethods.class);
-        } catch (ReflectiveOperationException | IOException e) {
+        } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
                     "This version of H2 has other sessions: use the version that Flotilla depends on.", e);
         }
     }
 
-    /** See chapter 4 of the Java Virtual Machine Specification. */
-    private byte[] classFile() throws IOException, NoSuchMethodException {
-        List<Method> methods = Arrays.stream(Session.class.getMethods())
-                .filter(method -> Modifier.isAbstract(method.getModifiers()))
-                .toList();
-        int own = type(NAME);
-        int parent = type(Session.class.getName());
-        int target = type(H2SessionMethods.class.getName());
-        String targetType = H2SessionMethods.class.descriptorString();
-        int field = member(9, own, "target", targetType);
+private static byte[] classFile() throws NoSuchMethodException {
+ClassWriter file = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+file.visit(Opcodes.V17, Opcodes.ACC_PUBLIC | Opcodes.ACC_FINAL | Opcodes.ACC_SUPER, NAME, null, PARENT, null);
+file.visitField(Opcodes.ACC_PRIVATE | Opcodes.ACC_FINAL, "target", TARGET.getDescriptor(), null, null);
+MethodVisitor code = file.visitMethod(Opcodes.ACC_PUBLIC, "<init>", Type.getMethodDescriptor(Type.VOID_TYPE, TARGET), null, null);
+code.visitVarInsn(Opcodes.ALOAD, 0);
+code.visitMethodInsn(Opcodes.INVOKESPECIAL, PARENT, "<init>", "()V", false);
+code.visitVarInsn(Opcodes.ALOAD, 0);
+code.visitVarInsn(Opcodes.ALOAD, 1);
+code.visitFieldInsn(Opcodes.PUTFIELD, NAME, "target", TARGET.getDescriptor());
+code.visitInsn(Opcodes.RETURN);
+code.visitMaxs(0, 0);
+for (Method method : Session.class.getMethods()) {
+if (Modifier.isAbstract(method.getModifiers())) {
+forward(file, method);
+}
+}
+return file.toByteArray();
+}
 
-        ByteArrayOutputStream memberBytes = new ByteArrayOutputStream();
-        DataOutputStream members = new DataOutputStream(memberBytes);
-        // A public final class without interfaces, and its private final field.
-        writeShorts(members, 0x31, own, parent, 0, 1, 0x12, text("target"), text(targetType), 0, methods.size() + 1);
-        int init = member(10, parent, "<init>", "()V");
-        // aload_0, invokespecial, aload_0, aload_1, putfield, return
-        method(
-                members,
-                "<init>",
-                "(" + targetType + ")V",
-                0x2a,
-                0xb7,
-                init >> 8,
-                init,
-                0x2a,
-                0x2b,
-                0xb5,
-                field >> 8,
-                field,
-                0xb1);
-        for (Method method : methods) {
-            Class<?> result = method.getReturnType();
-            Class<?>[] parameters = method.getParameterTypes();
-            if (H2SessionMethods.class.getMethod(method.getName(), parameters).getReturnType() != result
-                    || parameters.length > 1) {
-                throw new NoSuchMethodException(method.toString());
-            }
-            String descriptor = MethodType.methodType(result, parameters).descriptorString();
-            int call = member(10, target, method.getName(), descriptor);
-            // aload_0, getfield; nop, iload_1 or aload_1; invokevirtual; return, ireturn or areturn
-            int load = parameters.length == 0 ? 0 : parameters[0].isPrimitive() ? 0x1b : 0x2b;
-            int end = result == void.class ? 0xb1 : result.isPrimitive() ? 0xac : 0xb0;
-            method(
-                    members,
-                    method.getName(),
-                    descriptor,
-                    0x2a,
-                    0xb4,
-                    field >> 8,
-                    field,
-                    load,
-                    0xb6,
-                    call >> 8,
-                    call,
-                    end);
-        }
-        writeShorts(members, 0);
-
-        ByteArrayOutputStream file = new ByteArrayOutputStream();
-        writeShorts(new DataOutputStream(file), 0xcafe, 0xbabe, 0, 61, constantCount + 1);
-        constantBytes.writeTo(file);
-        memberBytes.writeTo(file);
-        return file.toByteArray();
-    }
-
-    /** A public method with two operands, two variables, and no branches. */
-    private void method(DataOutputStream out, String name, String descriptor, int... code) throws IOException {
-        writeShorts(out, 1, text(name), text(descriptor), 1, text("Code"), 0, 12 + code.length, 2, 2, 0, code.length);
-        for (int each : code) {
-            out.writeByte(each);
-        }
-        writeShorts(out, 0, 0);
-    }
-
-    private int text(String text) throws IOException {
-        constants.writeByte(1);
-        constants.writeUTF(text);
-        return ++constantCount;
-    }
-
-    private int type(String name) throws IOException {
-        return constant(7, text(name.replace('.', '/')));
-    }
-
-    /** @param tag 9 for a field, 10 for a method */
-    private int member(int tag, int owner, String name, String descriptor) throws IOException {
-        return constant(tag, owner, constant(12, text(name), text(descriptor)));
-    }
-
-    private int constant(int tag, int... parts) throws IOException {
-        constants.writeByte(tag);
-        writeShorts(constants, parts);
-        return ++constantCount;
-    }
-
-    private static void writeShorts(DataOutputStream out, int... values) throws IOException {
-        for (int value : values) {
-            out.writeShort(value);
-        }
-    }
+private static void forward(ClassWriter file, Method method) throws NoSuchMethodException {
+if (H2SessionMethods.class.getMethod(method.getName(), method.getParameterTypes()).getReturnType() != method.getReturnType()) {
+throw new NoSuchMethodException(method.toString());
+}
+String descriptor = Type.getMethodDescriptor(method);
+MethodVisitor code = file.visitMethod(Opcodes.ACC_PUBLIC, method.getName(), descriptor, null, null);
+code.visitVarInsn(Opcodes.ALOAD, 0);
+code.visitFieldInsn(Opcodes.GETFIELD, NAME, "target", TARGET.getDescriptor());
+int variable = 1;
+for (Type parameter : Type.getArgumentTypes(method)) {
+code.visitVarInsn(parameter.getOpcode(Opcodes.ILOAD), variable);
+variable += parameter.getSize();
+}
+code.visitMethodInsn(Opcodes.INVOKEVIRTUAL, TARGET.getInternalName(), method.getName(), descriptor, false);
+code.visitInsn(Type.getReturnType(method).getOpcode(Opcodes.IRETURN));
+code.visitMaxs(0, 0);
+}
 }

@@ -58,7 +58,8 @@ class ModuleDependencyTest {
     private static final String SPRING = "org.springframework..";
     private static final String FLYWAY = "org.flywaydb..";
     private static final String LIQUIBASE = "liquibase..";
-    private static final String SLF4J = "org.slf4j..";
+    private static final String ASM = "org.objectweb.asm";
+private static final String SLF4J = "org.slf4j..";
     private static final String PROTOBUF = "com.google.protobuf..";
 
     @ParameterizedTest
@@ -183,8 +184,7 @@ class ModuleDependencyTest {
         Map<String, String> driver = handedOnByAll("driver");
         assertTrue(driver.containsKey("h2") && driver.containsKey("flotilla-raft"), driver.toString());
         assertEquals(
-                List.of(
-                        "flotilla-base", "flotilla-engine",
+                List.of("asm", "flotilla-base", "flotilla-engine",
                         "flotilla-proto",
                         "flotilla-raft",
                         "flotilla-region",
@@ -268,7 +268,7 @@ class ModuleDependencyTest {
     static Stream<Module> modules() {
         return Stream.of(
                 new Module("raft", List.of(RAFT), List.of()),
-                new Module("proto", List.of(PROTO), List.of(PROTOBUF, "io.netty..", SLF4J)),
+                new Module("proto", List.of(PROTO), List.of(PROTOBUF, "io.netty..", ASM, SLF4J)),
                 new Module("base", List.of(BASE), List.of()),
                 new Module("region", List.of(REGION), List.of(BASE, RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
                 new Module("tools", List.of(TOOLS), List.of(BASE, RAFT, PROTO, PROTOBUF, REGION, "com.fasterxml.jackson.core..", "org.HdrHistogram..", "com.sun.management..")),
@@ -276,7 +276,7 @@ class ModuleDependencyTest {
                 new Module(
                         "driver",
                         List.of("org.flotilladb", "org.flotilladb.driver.."),
-                        List.of(BASE, ENGINE, REGION, PROTO, PROTOBUF, "org.h2..", SLF4J)),
+                        List.of(BASE, ENGINE, REGION, PROTO, PROTOBUF, "org.h2..", ASM, SLF4J)),
                 new Module(
                         "integrations",
                         INTEGRATIONS,
