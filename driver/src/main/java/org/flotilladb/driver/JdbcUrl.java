@@ -161,37 +161,10 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
 
     /** Returns the configuration of the node of a {@code node:} URL. */
     NodeConfig node() {
-        String listen = settings.containsKey(UrlSetting.DISCOVER)
-                ? settings.getOrDefault(UrlSetting.LISTEN, "")
-                : text(UrlSetting.LISTEN);
-        return new NodeConfig(
-                path,
-                listen,
-                settings.getOrDefault(UrlSetting.ADVERTISE, listen),
-                list(UrlSetting.PEERS),
-                list(UrlSetting.JOIN),
-                text(UrlSetting.LABEL),
-                number(UrlSetting.START_TIMEOUT_MS),
-                number(UrlSetting.MAX_MEMORY_BYTES),
-                number(UrlSetting.MAX_DISK_BYTES),
-                number(UrlSetting.NETWORK_THREADS),
-                text(UrlSetting.CERTS).isEmpty() ? null : Path.of(text(UrlSetting.CERTS)),
-                flag(UrlSetting.INSECURE),
-                flag(UrlSetting.REPLACE_LOST),
-                flag(UrlSetting.WITNESS),
-                list(UrlSetting.DISCOVER),
-                number(UrlSetting.EXPECT),
-                flag(UrlSetting.EPHEMERAL),
-                text(UrlSetting.HTTP),
-                flag(UrlSetting.CONSOLE),
-                flag(UrlSetting.SERVE_SESSIONS));
-    }
+        return new NodeConfig(path, settings);
+}
 
-    private List<String> list(UrlSetting setting) {
-        return settings.containsKey(setting) ? List.of(settings.get(setting).split(",")) : List.of();
-    }
-
-    private static JdbcUrl cluster(String url, String location, Map<UrlSetting, String> settings) throws SQLException {
+private static JdbcUrl cluster(String url, String location, Map<UrlSetting, String> settings) throws SQLException {
         int slash = location.indexOf('/');
         String hostList = slash < 0 ? location : location.substring(0, slash);
         String name = slash < 0 || slash == location.length() - 1 ? DEFAULT_DATABASE : location.substring(slash + 1);

@@ -10,7 +10,7 @@ import org.h2.util.TimeZoneProvider;
  * The settings of a URL. Each definition determines the parser, {@code Driver.getPropertyInfo}, the table in
  * docs/reference.md and the error for an unknown key.
  */
-enum UrlSetting {
+public enum UrlSetting {
     USER(Scope.CONNECTION, Type.TEXT, "", "The user. The first one of a new database becomes its administrator"),
     PASSWORD(Scope.CONNECTION, Type.TEXT, "", "The password of the user"),
     INIT(

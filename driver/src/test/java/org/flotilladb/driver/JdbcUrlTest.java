@@ -111,8 +111,8 @@ class JdbcUrlTest {
         JdbcUrl url = parse("node:./n1;LISTEN=127.0.0.1;JOIN=127.0.0.1:7412,127.0.0.1:7413");
         assertEquals(Kind.NODE, url.kind());
         assertEquals("main", url.name());
-        assertEquals(List.of("127.0.0.1:7412", "127.0.0.1:7413"), url.node().join());
-        assertEquals(List.of(), url.node().peers());
+        assertEquals(List.of("127.0.0.1:7412", "127.0.0.1:7413"), url.node().list(UrlSetting.JOIN));
+        assertEquals(List.of(), url.node().list(UrlSetting.PEERS));
         assertEquals("127.0.0.1:7411", url.node().listen());
         assertEquals("127.0.0.1:7411", url.node().advertise());
         assertTrue(errorMessage("node:./n1;LISTEN=127.0.0.1:x;JOIN=a").contains("127.0.0.1:x"));
@@ -123,9 +123,9 @@ class JdbcUrlTest {
     void nodeUrlHasPeersAndDatabase() throws SQLException {
         JdbcUrl url =
                 parse("node:n1;LISTEN=127.0.0.1:1;PEERS=h:1,h:2,h:3;ADVERTISE=h:1;LABEL=zone=a,host=b;DATABASE=shop");
-        assertEquals(List.of("h:1", "h:2", "h:3"), url.node().peers());
+        assertEquals(List.of("h:1", "h:2", "h:3"), url.node().list(UrlSetting.PEERS));
         assertEquals("h:1", url.node().advertise());
-        assertEquals("zone=a,host=b", url.node().labels());
+        assertEquals("zone=a,host=b", url.node().text(UrlSetting.LABEL));
         assertEquals("shop", url.name());
         assertEquals(url.name(), JdbcUrl.parse(url.plain(), null).name());
         assertEquals("127.0.0.1:7411", parse("node:n1").node().listen());

@@ -29,11 +29,11 @@ class NodeSettingsTest {
         NodeConfig again =
                 NodeSettings.again(before, node(";NETWORK_THREADS=3")).node();
         assertEquals("a:1", again.listen());
-        assertEquals(List.of("a:1", "b:2", "c:3"), again.peers());
-        assertEquals(3, again.networkThreads());
+        assertEquals(List.of("a:1", "b:2", "c:3"), again.list(UrlSetting.PEERS));
+        assertEquals(3, again.number(UrlSetting.NETWORK_THREADS));
         NodeConfig joining = NodeSettings.again(before, node(";JOIN=b:2")).node();
-        assertEquals(List.of(), joining.peers());
-        assertEquals(List.of("b:2"), joining.join());
+        assertEquals(List.of(), joining.list(UrlSetting.PEERS));
+        assertEquals(List.of("b:2"), joining.list(UrlSetting.JOIN));
         assertEquals("main", NodeSettings.again(before, node("")).name());
     }
 }

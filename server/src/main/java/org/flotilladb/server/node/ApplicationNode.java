@@ -1,5 +1,7 @@
 package org.flotilladb.server.node;
 
+import java.nio.file.Path;
+import org.flotilladb.driver.UrlSetting;
 import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -44,23 +46,24 @@ final class ApplicationNode implements EmbeddedNode {
 
     private ApplicationNode(NodeConfig config) {
         this.config = config;
+String certificates = config.text(UrlSetting.CERTS);
         NodeOptions options = NodeOptions.of(config.directory(), config.listen())
                 .withAdvertise(config.advertise())
-                .withPeers(config.peers())
-                .withJoin(config.join())
-                .withDiscovery(new DiscoverySettings(config.discover(), config.expected(), config.startTimeoutMs()))
-                .withEphemeral(config.ephemeral())
-                .withHttp(config.http())
-                .withConsole(config.console())
-                .withSessions(config.servesSessions() ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
-                .withLostReplaced(config.replaceLost())
-                .withRole(config.witness() ? StoreRole.WITNESS : StoreRole.APPLICATION)
-                .withLabels(NodeLabels.parse(config.labels()))
-                .withJoinTimeoutMs(config.startTimeoutMs())
+                .withPeers(config.list(UrlSetting.PEERS))
+                .withJoin(config.list(UrlSetting.JOIN))
+                .withDiscovery(new DiscoverySettings(config.list(UrlSetting.DISCOVER), config.number(UrlSetting.EXPECT), config.number(UrlSetting.START_TIMEOUT_MS)))
+                .withEphemeral(config.flag(UrlSetting.EPHEMERAL))
+                .withHttp(config.text(UrlSetting.HTTP))
+                .withConsole(config.flag(UrlSetting.CONSOLE))
+                .withSessions(config.flag(UrlSetting.SERVE_SESSIONS) ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
+                .withLostReplaced(config.flag(UrlSetting.REPLACE_LOST))
+                .withRole(config.flag(UrlSetting.WITNESS) ? StoreRole.WITNESS : StoreRole.APPLICATION)
+                .withLabels(NodeLabels.parse(config.text(UrlSetting.LABEL)))
+                .withJoinTimeoutMs(config.number(UrlSetting.START_TIMEOUT_MS))
                 .withSecurity(NodeSecurity.of(
-                        config.certificates(), config.insecure(), System.getenv("FLOTILLA_ADMIN_PASSWORD")));
+                        certificates.isEmpty() ? null : Path.of(certificates), config.flag(UrlSetting.INSECURE), System.getenv("FLOTILLA_ADMIN_PASSWORD")));
         NodeLimits limits =
-                NodeLimits.ofApplication(config.maxMemoryBytes(), config.maxDiskBytes(), config.networkThreads());
+                NodeLimits.ofApplication(config.number(UrlSetting.MAX_MEMORY_BYTES), config.number(UrlSetting.MAX_DISK_BYTES), config.number(UrlSetting.NETWORK_THREADS));
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));
         clients = new InProcessClients(node, node.options().advertise());
         failure.whenComplete((never, cause) -> stopFailed());
@@ -111,8 +114,8 @@ final class ApplicationNode implements EmbeddedNode {
 
     private List<String> addresses() {
         List<String> addresses = new ArrayList<>(List.of(node.options().advertise()));
-        addresses.addAll(config.peers());
-        addresses.addAll(config.join());
+        addresses.addAll(config.list(UrlSetting.PEERS));
+        addresses.addAll(config.list(UrlSetting.JOIN));
         addresses.addAll(node.nodes());
         return addresses.stream().distinct().toList();
     }

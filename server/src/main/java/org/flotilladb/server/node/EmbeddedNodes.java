@@ -136,7 +136,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
     }
 
     private static StoreSettings settings(int nodeId, List<String> addresses, long regionSplitBytes) {
-        return embedded(StoreSettings.of(nodeId, addresses, GroupSettings.DEFAULT, true), regionSplitBytes);
+        return embedded(StoreSettings.of(nodeId, addresses, NodeTiming.OF_PROCESS.groups(), true), regionSplitBytes);
     }
 
     /** Adds the sizes for Stores that share the process of an application. */

@@ -12,218 +12,194 @@ import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.join.DiscoverySettings;
 import org.flotilladb.server.node.session.SessionLimits;
 
-/**
- * The configuration of a node.
- *
- * @param data the data directory
- * @param listen the address at which the node listens, {@code HOST:PORT}
- * @param advertise the address at which nodes and clients reach this node; the lists of nodes contain this address
- * @param peers all nodes of a new cluster, in any order; empty: only this node
- * @param join some nodes of a running cluster; empty for a new cluster
- * @param splits the limits at which Regions are split automatically
- * @param labels the location of the node: {@code zone}, {@code host}; the replicas of a Region are kept at different
- *     locations
- * @param joinTimeoutMs the time that a cluster has to accept this node
- * @param security the encryption and the login
- * @param acceptLostLog whether the node continues although its log has lost acknowledged entries; only for a single
- *     node
- * @param replaceLost whether a running cluster replaces the Store of this node if the directory is empty
- * @param role what the Store of the node does for the cluster
- * @param timing the timers of the node
- * @param discovery how the node finds the others without a list; it may also find {@code listen} and {@code advertise}
- * @param ephemeral whether the directory does not outlive the process
- * @param http the address for probes, {@code HOST:PORT}; empty: none
- * @param console whether that address also serves the console
- * @param sessions what the sessions of clients may take
- */
-public record NodeOptions(
-        Path data,
-        String listen,
-        String advertise,
-        List<String> peers,
-        List<String> join,
-        SplitSettings splits,
-        SortedMap<String, String> labels,
-        long joinTimeoutMs,
-        NodeSecurity security,
-        boolean acceptLostLog,
-        boolean replaceLost,
-        StoreRole role,
-        NodeTiming timing,
-        DiscoverySettings discovery,
-        boolean ephemeral,
-        String http,
-        boolean console,
-        SessionLimits sessions) {
-    private static final long JOIN_TIMEOUT_MS = 30_000;
+/** The configuration of a node. Immutable: each {@code with} method returns a changed copy. */
+public final class NodeOptions implements Cloneable {
+private Path data;
+private String listen;
+private String advertise;
+private List<String> peers = List.of();
+private List<String> join = List.of();
+private long joinTimeoutMs = 30_000;
+private DiscoverySettings discovery = DiscoverySettings.NONE;
+private SplitSettings splits = SplitSettings.DEFAULT;
+private SortedMap<String, String> labels = new TreeMap<>();
+private NodeSecurity security = NodeSecurity.of(null, false, null);
+private boolean acceptLostLog;
+private boolean replaceLost;
+private boolean ephemeral;
+private StoreRole role = StoreRole.SERVER;
+private NodeTiming timing = NodeTiming.OF_PROCESS;
+private String http = "";
+private boolean console;
+private SessionLimits sessions = SessionLimits.DEFAULT;
 
-    /**
-     * Returns the configuration of a single node with default limits. Its advertised address is the address at which it
-     * listens.
-     */
-    public static NodeOptions of(Path data, String listen) {
-        return new NodeOptions(
-                data,
-                listen,
-                listen,
-                List.of(),
-                List.of(),
-                SplitSettings.DEFAULT,
-                new TreeMap<>(),
-                JOIN_TIMEOUT_MS,
-                NodeSecurity.of(null, false, null),
-                false,
-                false,
-                StoreRole.SERVER,
-                NodeTiming.DEFAULT,
-                DiscoverySettings.NONE,
-                false,
-                "",
-                false,
-                SessionLimits.DEFAULT);
-    }
+private NodeOptions() {}
 
-    NodeOptions withListen(String address) {
-        return with(copy -> copy.listen = address);
-    }
+/** Returns the configuration of a single node with default limits, which advertises the address at which it listens. */
+public static NodeOptions of(Path data, String listen) {
+return new NodeOptions().with(copy -> copy.data = data).withListen(listen).withAdvertise(listen);
+}
 
-    public NodeOptions withDiscovery(DiscoverySettings other) {
-        return with(copy -> copy.discovery = other);
-    }
+/** The data directory. */
+public Path data() {
+return data;
+}
 
-    public NodeOptions withEphemeral(boolean other) {
-        return with(copy -> copy.ephemeral = other);
-    }
+/** The address at which the node listens, {@code HOST:PORT}. */
+public String listen() {
+return listen;
+}
 
-    public NodeOptions withHttp(String address) {
-        return with(copy -> copy.http = address);
-    }
+NodeOptions withListen(String value) {
+return with(copy -> copy.listen = value);
+}
 
-    public NodeOptions withConsole(boolean served) {
-        return with(copy -> copy.console = served);
-    }
+/** The address at which nodes and clients reach this node. The lists of nodes contain it. */
+public String advertise() {
+return advertise;
+}
 
-    public NodeOptions withSessions(SessionLimits limits) {
-        return with(copy -> copy.sessions = limits);
-    }
+public NodeOptions withAdvertise(String value) {
+return with(copy -> copy.advertise = value);
+}
 
-    public NodeOptions withAdvertise(String address) {
-        return with(copy -> copy.advertise = address);
-    }
+/** All nodes of a new cluster, in any order. Empty: only this node. */
+public List<String> peers() {
+return peers;
+}
 
-    public NodeOptions withPeers(List<String> all) {
-        return with(copy -> copy.peers = List.copyOf(all));
-    }
+public NodeOptions withPeers(List<String> value) {
+return with(copy -> copy.peers = List.copyOf(value));
+}
 
-    public NodeOptions withJoin(List<String> some) {
-        return with(copy -> copy.join = List.copyOf(some));
-    }
+/** Some nodes of a running cluster. Empty for a new cluster. */
+public List<String> join() {
+return join;
+}
 
-    public NodeOptions withSplits(SplitSettings limits) {
-        return with(copy -> copy.splits = limits);
-    }
+public NodeOptions withJoin(List<String> value) {
+return with(copy -> copy.join = List.copyOf(value));
+}
 
-    public NodeOptions withLabels(Map<String, String> all) {
-        return with(copy -> copy.labels = new TreeMap<>(all));
-    }
+/** The time that a cluster has to accept this node. */
+public long joinTimeoutMs() {
+return joinTimeoutMs;
+}
 
-    public NodeOptions withJoinTimeoutMs(long timeoutMs) {
-        return with(copy -> copy.joinTimeoutMs = timeoutMs);
-    }
+public NodeOptions withJoinTimeoutMs(long value) {
+return with(copy -> copy.joinTimeoutMs = value);
+}
 
-    public NodeOptions withSecurity(NodeSecurity protection) {
-        return with(copy -> copy.security = protection);
-    }
+/** How the node finds the others without a list. It may also find its own addresses. */
+public DiscoverySettings discovery() {
+return discovery;
+}
 
-    /** Sets whether the node starts although its log has lost acknowledged entries. */
-    public NodeOptions withLostLogAccepted(boolean accepted) {
-        return with(copy -> copy.acceptLostLog = accepted);
-    }
+public NodeOptions withDiscovery(DiscoverySettings value) {
+return with(copy -> copy.discovery = value);
+}
 
-    /**
-     * Sets whether an empty directory means that the former one is lost. The cluster then replaces the former Store of
-     * this node.
-     */
-    public NodeOptions withLostReplaced(boolean replaced) {
-        return with(copy -> copy.replaceLost = replaced);
-    }
+public SplitSettings splits() {
+return splits;
+}
 
-    public NodeOptions withRole(StoreRole other) {
-        return with(copy -> copy.role = other);
-    }
+public NodeOptions withSplits(SplitSettings value) {
+return with(copy -> copy.splits = value);
+}
 
-    public NodeOptions withTiming(NodeTiming other) {
-        return with(copy -> copy.timing = other);
-    }
+/** The location: {@code zone}, {@code host}. The replicas of a Region are kept at different locations. */
+public SortedMap<String, String> labels() {
+return labels;
+}
 
-    private NodeOptions with(Consumer<Copy> change) {
-        Copy copy = new Copy(this);
-        change.accept(copy);
-        return copy.toOptions();
-    }
+public NodeOptions withLabels(Map<String, String> value) {
+return with(copy -> copy.labels = new TreeMap<>(value));
+}
 
-    /** The values of options before one of them changes. */
-    private static final class Copy {
-        private Path data;
-        private String listen;
-        private String advertise;
-        private List<String> peers;
-        private List<String> join;
-        private SplitSettings splits;
-        private SortedMap<String, String> labels;
-        private long joinTimeoutMs;
-        private NodeSecurity security;
-        private boolean acceptLostLog;
-        private boolean replaceLost;
-        private StoreRole role;
-        private NodeTiming timing;
-        private DiscoverySettings discovery;
-        private boolean ephemeral;
-        private String http;
-        private boolean console;
-        private SessionLimits sessions;
+public NodeSecurity security() {
+return security;
+}
 
-        Copy(NodeOptions options) {
-            data = options.data;
-            listen = options.listen;
-            advertise = options.advertise;
-            peers = options.peers;
-            join = options.join;
-            splits = options.splits;
-            labels = options.labels;
-            joinTimeoutMs = options.joinTimeoutMs;
-            security = options.security;
-            acceptLostLog = options.acceptLostLog;
-            replaceLost = options.replaceLost;
-            role = options.role;
-            timing = options.timing;
-            discovery = options.discovery;
-            ephemeral = options.ephemeral;
-            http = options.http;
-            console = options.console;
-            sessions = options.sessions;
-        }
+public NodeOptions withSecurity(NodeSecurity value) {
+return with(copy -> copy.security = value);
+}
 
-        NodeOptions toOptions() {
-            return new NodeOptions(
-                    data,
-                    listen,
-                    advertise,
-                    peers,
-                    join,
-                    splits,
-                    labels,
-                    joinTimeoutMs,
-                    security,
-                    acceptLostLog,
-                    replaceLost,
-                    role,
-                    timing,
-                    discovery,
-                    ephemeral,
-                    http,
-                    console,
-                    sessions);
-        }
-    }
+/** Whether a single node continues although its log has lost acknowledged entries. */
+public boolean acceptLostLog() {
+return acceptLostLog;
+}
+
+public NodeOptions withLostLogAccepted(boolean value) {
+return with(copy -> copy.acceptLostLog = value);
+}
+
+/** Whether a running cluster replaces the Store of this node if the directory is empty. */
+public boolean replaceLost() {
+return replaceLost;
+}
+
+public NodeOptions withLostReplaced(boolean value) {
+return with(copy -> copy.replaceLost = value);
+}
+
+/** Whether the directory does not outlive the process. */
+public boolean ephemeral() {
+return ephemeral;
+}
+
+public NodeOptions withEphemeral(boolean value) {
+return with(copy -> copy.ephemeral = value);
+}
+
+public StoreRole role() {
+return role;
+}
+
+public NodeOptions withRole(StoreRole value) {
+return with(copy -> copy.role = value);
+}
+
+public NodeTiming timing() {
+return timing;
+}
+
+public NodeOptions withTiming(NodeTiming value) {
+return with(copy -> copy.timing = value);
+}
+
+/** The address for probes, {@code HOST:PORT}. Empty: none. */
+public String http() {
+return http;
+}
+
+public NodeOptions withHttp(String value) {
+return with(copy -> copy.http = value);
+}
+
+/** Whether the address for probes also serves the console. */
+public boolean console() {
+return console;
+}
+
+public NodeOptions withConsole(boolean value) {
+return with(copy -> copy.console = value);
+}
+
+public SessionLimits sessions() {
+return sessions;
+}
+
+public NodeOptions withSessions(SessionLimits value) {
+return with(copy -> copy.sessions = value);
+}
+
+private NodeOptions with(Consumer<NodeOptions> change) {
+try {
+NodeOptions copy = (NodeOptions) super.clone();
+change.accept(copy);
+return copy;
+} catch (CloneNotSupportedException e) {
+throw new AssertionError(e);
+}
+}
 }

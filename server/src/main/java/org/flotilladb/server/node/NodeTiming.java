@@ -22,4 +22,7 @@ public record NodeTiming(GroupSettings groups, long majorityCheckMs, long foundi
             new GroupSettings(50_000_000L, 10, 2, 500_000_000L, 0.1, 10_000_000L, HibernationSettings.DEFAULT),
             250,
             250);
+
+/** What all nodes of this process use by default. Tests select {@link #FAST} with {@code -Dflotilla.fastTimers=true}. */
+public static final NodeTiming OF_PROCESS = Boolean.getBoolean("flotilla.fastTimers") ? FAST : DEFAULT;
 }
