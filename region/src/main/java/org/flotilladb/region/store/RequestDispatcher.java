@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreCounter;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -43,21 +44,14 @@ import org.slf4j.LoggerFactory;
 final class RequestDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
 
-    /** One of so many reads outside the loop is reported to it, so that a busy Region can choose its split key. */
-    private static final int SAMPLED_READS = 32;
-
     private final EventLoop loop;
     private final RoundProcessor rounds;
     private final int maxQueued;
     private final Clock clock;
     private final ReplicaRegistry regions;
-    private final LocalReader reader;
-    private final NewestRequests newest;
-    private final TimestampRequests reads;
-    private final LateRequests late;
-    private final AtomicInteger directReads = new AtomicInteger();
-    private final PlacementHost placement;
-    private final PlacementConnection cluster;
+    private final DirectRequests direct;
+private final PlacementHost placement;
+    
     private final TimestampLimit limit;
     private final StoreCounters counters;
     private final SpaceReclaimer space;
@@ -66,38 +60,21 @@ final class RequestDispatcher {
     /**
      * @param whyStopped returns null while the Store runs
      */
-    RequestDispatcher(
-            EventLoop loop,
-            RoundProcessor rounds,
-            StoreSettings settings,
-            Clock clock,
-            ReplicaRegistry regions,
-            LocalReader reader,
-            NewestRequests newest,
-            TimestampRequests reads,
-            PlacementHost placement,
-            PlacementConnection cluster,
-            StoreCounters counters,
-            SpaceReclaimer space,
-            Supplier<String> whyStopped) {
-        this.space = space;
-        this.loop = loop;
-        this.rounds = rounds;
-        this.maxQueued = settings.maxQueued();
-        this.clock = clock;
-        this.regions = regions;
-        this.reader = reader;
-        this.newest = newest;
-        this.reads = reads;
-        this.late = new LateRequests(this::tryTimestamps, reader, settings.failPoints());
-        this.placement = placement;
-        this.cluster = cluster;
-        this.limit = cluster.timestamps();
-        this.counters = counters;
-        this.whyStopped = whyStopped;
-    }
+    RequestDispatcher(StoreResources resources, EventLoop loop, RoundProcessor rounds, ReplicaRegistry regions, DirectRequests direct, PlacementHost placement, TimestampLimit limit, SpaceReclaimer space, Supplier<String> whyStopped) {
+this.maxQueued = resources.settings().maxQueued();
+this.clock = resources.clock();
+this.counters = resources.counters();
+this.loop = loop;
+this.rounds = rounds;
+this.regions = regions;
+this.direct = direct;
+this.placement = placement;
+this.limit = limit;
+this.space = space;
+this.whyStopped = whyStopped;
+}
 
-    /** @param isConnected whether the connection of the sender is still open */
+/** @param isConnected whether the connection of the sender is still open */
     void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
         counters.count(StoreCounter.REQUESTS);
         switch (request.getBodyCase()) {
@@ -136,24 +113,11 @@ final class RequestDispatcher {
             answer.accept(RegionErrors.busy(tooMany()));
             return;
         }
-        if (request.hasLate()) {
-            late.handle(request, answer, this::region);
-            return;
-        }
-        if (request.hasConfirm()) {
-            answer.accept(RegionErrors.unknownRequest());
-            return;
-        }
-        if (request.hasReadNewest()) {
-            newest.answer(request.getReadNewest(), answer);
-            return;
-        }
-        if (answersDirectly(request, answer)) {
-            return;
-        }
-        long arrivedNs = clock.nanoTime();
-        reader.prefetch(request);
-        loop.submit(() -> {
+        if (direct.handle(request, answer, this)) {
+return;
+}
+long arrivedNs = clock.nanoTime();
+loop.submit(() -> {
             String stoppedNow = whyStopped.get();
             if (stoppedNow != null) {
                 answer.accept(RegionErrors.stopped(regionId, stoppedNow));
@@ -202,31 +166,13 @@ final class RequestDispatcher {
                         response.hasError() ? response.getError().getMessage() : "done"));
     }
 
-    private boolean answersDirectly(RegionRequest request, Consumer<RegionResponse> answer) {
-        RegionResponse response =
-                TimestampRequests.isRead(request) && limit.isKnownToAllow(request) ? reads.tryAnswer(request) : null;
-        if (response == null) {
-            return false;
-        }
-        answer.accept(response);
-        if (directReads.incrementAndGet() % SAMPLED_READS == 0) {
-            loop.submit(() -> {
-                RegionPeer peer = regions.get(request.getContext().getRegionId());
-                if (peer != null) {
-                    peer.load().sampled(TimestampRequests.keyOf(request), SAMPLED_READS);
-                }
-            });
-        }
-        return true;
-    }
-
     void place(PlacementRequest request, BooleanSupplier isConnected, Consumer<PlacementResponse> answer) {
         String stopped = whyStopped.get();
         if (stopped != null || loop.queued() >= maxQueued) {
             answer.accept(notReady(stopped != null ? stopped : tooMany()));
             return;
         }
-        PlacementResponse timestamps = request.hasTimestamp() ? tryTimestamps(request.getTimestamp()) : null;
+        PlacementResponse timestamps = request.hasTimestamp() ? direct.tryTimestamps(request.getTimestamp()) : null;
         if (timestamps != null) {
             answer.accept(timestamps);
             return;
@@ -254,12 +200,6 @@ final class RequestDispatcher {
                 answer.accept(notReady("processing the request failed: " + e));
             }
         });
-    }
-
-    /** Null if only the loop can answer. It must first store the id of a new cluster, for which a client requests timestamps. */
-    private PlacementResponse tryTimestamps(TimestampRequest request) {
-        PlacementGroup group = cluster.isKnown() ? placement.group() : null;
-        return group == null ? null : group.tryTimestamps(request);
     }
 
     private String tooMany() {

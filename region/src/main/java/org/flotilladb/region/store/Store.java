@@ -202,21 +202,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
-        requests = new RequestDispatcher(
-                loop,
-                rounds,
-                settings,
-                clock,
-                regions,
-                reader,
-                new NewestRequests(forOthers),
-                new TimestampRequests(byKey, reader, settings.rowPrograms()),
-                placement,
-                cluster,
-                counters,
-                space,
-                stop::reason);
-        inbound = new InboundMessages(resources, loop, cluster, regions, groups, setBacks, rounds, stop::isRunning);
+        DirectRequests direct = new DirectRequests(settings, reader, forOthers, byKey, placement, cluster, loop);
+requests = new RequestDispatcher(resources, loop, rounds, regions, direct, placement, cluster.timestamps(), space, stop::reason);
+inbound = new InboundMessages(resources, loop, cluster, regions, groups, setBacks, rounds, stop::isRunning);
         stop.onFailure(List.of(
                 watch::close,
                 () -> regions.close(stop.reason()),
