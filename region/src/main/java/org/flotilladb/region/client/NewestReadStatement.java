@@ -29,7 +29,7 @@ import org.flotilladb.region.runtime.StaleReads;
  *
  * <p>The thread of the transaction's caller uses this class. Any thread may call {@link #end}.
  */
-public final class NewestReadStatement {
+public final class NewestReadStatement implements ReadView {
     private static final int MIN_PREFETCHED = 3;
 
     private final Transaction transaction;
@@ -124,45 +124,55 @@ public final class NewestReadStatement {
         return now == null ? CompletableFuture.completedFuture(false) : now.awaitRetry();
     }
 
-    /** Describes which node serves a key; null when all nodes are in this process. */
-    String describe(byte[] key) {
+    @Override
+public long tryTimestamp() {
+return Transaction.NEWEST;
+}
+
+@Override
+public CompletableFuture<String> describe(byte[] key) {
         NewestRows now = rows;
-        return now == null ? "the newest versions, by the nearest replica" : now.describe(key);
+        return CompletableFuture.completedFuture(now == null ? "the newest versions, by the nearest replica" : now.describe(key));
     }
 
-    /** The committed value, or {@link Read#NOT_SERVED} if this process cannot read it. */
+    @Override
+public
     Read tryGet(byte[] key) {
         NewestRows now = rows;
         return now == null ? Read.NOT_SERVED : now.get(key);
     }
 
-    /** As {@link #tryGet}, but the value may be of a later moment than the other rows. */
+    @Override
+public
     Read tryPeek(byte[] key) {
         NewestRows now = rows;
         return now == null ? Read.NOT_SERVED : now.peek(key);
     }
 
-    void prefetch(List<byte[]> keys) {
+    @Override
+public void prefetch(List<byte[]> keys) {
         NewestRows now = rows;
         if (now != null && keys.size() >= MIN_PREFETCHED) {
             now.prefetch(keys);
         }
     }
 
-    Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {
+    @Override
+public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         NewestRows now = rows;
         return now == null ? Page.NOT_SERVED : now.scan(start, end, reverse, limit, maxBytes);
     }
 
-    /** Reads keys that {@link #tryGet} did not serve, in the order of the keys; null for a key without a value. */
+    @Override
+public
     CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         RemoteNewestReader remoteReader = remote;
         deferred().sendIfLocked(keys);
         return remoteReader == null ? notServed() : remoteReader.getAll(keys);
     }
 
-    /** Reads a page that {@link #tryScan} did not serve. */
-    CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {
+    @Override
+public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         RemoteNewestReader remoteReader = remote();
         return remoteReader == null || reverse
                 ? notServed()

@@ -77,7 +77,7 @@ public final class Transaction {
     private boolean readsNewerVersions;
 
     private final NewestReadStatement newest;
-    private final TimestampReader reads;
+    private final TimestampView atTimestamp;
 
     /** Null unless the statement runs before it has its timestamp. */
     private volatile LateStatement late;
@@ -85,8 +85,7 @@ public final class Transaction {
     /** The position in the buffer at which that statement has begun. */
     private long lateMark;
 
-    /** Committed values at the timestamp of the statement, or null. The caller's thread only. */
-    private TreeMap<byte[], Read> remembered;
+    
 
     Transaction(TransactionClient client, IsolationLevel isolation) {
         this.client = client;
@@ -96,7 +95,7 @@ public final class Transaction {
         this.readSet = isolation == IsolationLevel.SERIALIZABLE ? new ReadSet() : null;
         this.locks = new TransactionLocks(this, buffer);
         this.newest = new NewestReadStatement(this);
-        this.reads = new TimestampReader(regions, client.resolver());
+        this.atTimestamp = new TimestampView(this);
     }
 
     /** The buffered writes. The caller's thread only. */
@@ -214,7 +213,7 @@ public final class Transaction {
     public void beginStatement() {
         newest.end();
         locks.cancelWait();
-        remembered = null;
+atTimestamp.statementBegins();
         synchronized (this) {
             dropUnconfirmed();
             if (readCommitted) {
@@ -316,26 +315,15 @@ public final class Transaction {
      * nodes are in this process.
      */
     public CompletableFuture<String> describeReads(byte[] key) {
-        if (newest.isOn()) {
-            return CompletableFuture.completedFuture(newest.describe(key));
-        }
-        return regions.cache().locate(key).thenApply(route -> {
-            if (reads.areClosedFor(route.region(), currentReadTs())) {
-                return "at a closed timestamp, by the replica of "
-                        + regions.environment().local().address();
-            }
-            String address = regions.cache().address(route.leaderStoreId());
-            boolean isRemote = address != null && LocalNode.isReached(address);
-            return isRemote ? "at a timestamp, by the leader " + address : null;
-        });
-    }
+        return view().describe(key);
+}
 
-    private synchronized long currentReadTs() {
+synchronized long currentReadTs() {
         return readTs;
     }
 
     /** The read timestamp, or -1 if the caller must request one from the Placement Driver. */
-    private long tryReadTs() {
+    long tryReadTs() {
         long requestedBy;
         synchronized (this) {
             if (readTs != 0) {
@@ -432,6 +420,16 @@ public final class Transaction {
 
     // ---- reads -----------------------------------------------------------------------------------------------------
 
+/** How the current statement reads. */
+private ReadView view() {
+return viewAt(newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : 0);
+}
+
+/** How a scan reads that has begun with this timestamp. */
+private ReadView viewAt(long ts) {
+return ts == NEWEST ? newest : ts == LateTimestamps.PENDING ? new EarlyView(this, atTimestamp) : atTimestamp;
+}
+
     /** The value of a key including buffered writes, or null. Complete on return if this process has the value. */
     public CompletableFuture<byte[]> get(byte[] key) {
         WriteBuffer.Change own = buffer().get(key);
@@ -439,33 +437,12 @@ public final class Transaction {
             return CompletableFuture.completedFuture(own.value());
         }
         addReadKey(key);
-        Read local = tryGet(key);
-        if (local != Read.NOT_SERVED) {
-            return CompletableFuture.completedFuture(local.value());
-        }
-        if (newest.isOn() || late != null) {
-            return fetchAll(List.of(key)).thenApply(values -> values.get(0));
-        }
-        return readTs().thenCompose(ts -> reads.get(key, ts));
-    }
+        ReadView view = view();
+Read local = view.tryGet(key);
+return local != Read.NOT_SERVED ? CompletableFuture.completedFuture(local.value()) : view.get(key);
+}
 
-    /** The committed value, or {@link Read#NOT_SERVED} if this process cannot read it on the caller's thread. */
-    private Read tryGet(byte[] key) {
-        if (newest.isOn()) {
-            return newest.tryGet(key);
-        }
-        Read known = remembered == null ? null : remembered.get(key);
-        if (known != null) {
-            return known;
-        }
-        if (regions.environment().local() == null) {
-            return Read.NOT_SERVED;
-        }
-        long ts = tryReadTs();
-        return ts < 0 ? Read.NOT_SERVED : reads.tryGet(key, ts);
-    }
-
-    /** The values of many keys including buffered writes, in the order of the keys; null for a key without a value. */
+/** The values of many keys including buffered writes, in the order of the keys; null for a key without a value. */
     public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         keys.forEach(this::addReadKey);
         return getAll(keys, true, false);
@@ -485,16 +462,14 @@ public final class Transaction {
 
     /** Keeps a result of {@link #getAllCommitted} for the further reads of this statement. */
     public void remember(byte[] key, byte[] value) {
-        if (remembered == null) {
-            remembered = new TreeMap<>(Arrays::compareUnsigned);
-        }
-        remembered.put(key, new Read(value, null));
-    }
+        atTimestamp.remember(key, value);
+}
 
-    private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
+private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
         List<byte[]> values = Arrays.asList(new byte[keys.size()][]);
         List<Integer> missing = new ArrayList<>();
-        newest.prefetch(keys);
+        ReadView view = view();
+view.prefetch(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i);
             WriteBuffer.Change own = merged ? buffer().get(key) : null;
@@ -502,7 +477,7 @@ public final class Transaction {
                 values.set(i, own.value());
                 continue;
             }
-            Read local = peeks && newest.isOn() ? newest.tryPeek(key) : tryGet(key);
+            Read local = peeks ? view.tryPeek(key) : view.tryGet(key);
             if (local == Read.NOT_SERVED) {
                 missing.add(i);
             } else {
@@ -512,7 +487,7 @@ public final class Transaction {
         if (missing.isEmpty()) {
             return CompletableFuture.completedFuture(values);
         }
-        return fetchAll(missing.stream().map(keys::get).toList()).thenApply(fetched -> {
+        return view.getAll(missing.stream().map(keys::get).toList()).thenApply(fetched -> {
             for (int i = 0; i < fetched.size(); i++) {
                 values.set(missing.get(i), fetched.get(i));
             }
@@ -520,35 +495,15 @@ public final class Transaction {
         });
     }
 
-    private CompletableFuture<List<byte[]>> fetchAll(List<byte[]> keys) {
-        if (newest.isOn()) {
-            return newest.getAll(keys);
-        }
-        LateStatement statement = late;
-        return statement == null
-                ? fetchAtTimestamp(keys)
-                : statement
-                        .getAll(keys)
-                        .thenCompose(values ->
-                                values == null ? fetchAtTimestamp(keys) : CompletableFuture.completedFuture(values));
-    }
-
-    private CompletableFuture<List<byte[]>> fetchAtTimestamp(List<byte[]> keys) {
-        TreeMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
-        List<byte[]> sorted = keys.stream().sorted(Arrays::compareUnsigned).toList();
-        return readTs().thenCompose(ts -> reads.getAll(sorted, ts, found))
-                .thenApply(done -> keys.stream().map(found::get).toList());
-    }
-
     /**
      * A page of committed rows of {@code [start, end)}, without buffered writes. {@link Page} states where the next
      * page starts. The page never contains a lock.
      */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes) {
-        long ts = newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : tryReadTs();
+        long ts = view().tryTimestamp();
         return ts > 0
                 ? scan(start, end, reverse, limit, maxBytes, ts)
-                : readTs().thenCompose(fresh -> fetchPage(start, end, reverse, limit, maxBytes, fresh));
+                : readTs().thenCompose(fresh -> atTimestamp.scan(start, end, reverse, limit, maxBytes, fresh));
     }
 
     /**
@@ -556,25 +511,12 @@ public final class Transaction {
      * or at {@link LateTimestamps#PENDING} for that of a statement that has deferred it.
      */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
-        if (ts == LateTimestamps.PENDING) {
-            Function<Long, CompletableFuture<Page>> at = known -> scan(start, end, reverse, limit, maxBytes, known);
-            return reverse
-                    ? readTs().thenCompose(at)
-                    : scanEarly(start, end, limit, null)
-                            .thenCompose(early -> early == null
-                                    ? readTs().thenCompose(at)
-                                    : CompletableFuture.completedFuture(early.page()));
-        }
-        Page local = tryScan(start, end, reverse, limit, maxBytes, ts);
-        if (local == Page.NOT_SERVED && ts == NEWEST) {
-            return newest.scan(start, end, reverse, limit, maxBytes);
-        }
-        return local != Page.NOT_SERVED
-                ? CompletableFuture.completedFuture(local)
-                : fetchPage(start, end, reverse, limit, maxBytes, ts);
-    }
+        ReadView view = viewAt(ts);
+Page local = view.tryScan(start, end, reverse, limit, maxBytes, ts);
+return local != Page.NOT_SERVED ? CompletableFuture.completedFuture(local) : view.scan(start, end, reverse, limit, maxBytes, ts);
+}
 
-    /** Completes with null if the caller must read at the timestamp. */
+/** Completes with null if the caller must read at the timestamp. */
     CompletableFuture<PushdownPage> scanEarly(byte[] start, byte[] end, int limit, RowReferences references) {
         LateStatement statement = late;
         return statement == null
@@ -584,26 +526,15 @@ public final class Transaction {
 
     /** Whether a scan may be in progress during other calls. It then changes no state of the transaction. */
     public boolean mayScanAhead() {
-        return readSet == null && !newest.isOn() && late == null;
-    }
-
-    private CompletableFuture<Page> fetchPage(
-            byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
-        return reads.scan(start, end, reverse, limit, maxBytes, ts)
-                .thenApply(page -> addToReadSet(start, end, reverse, page));
+        return readSet == null && view() == atTimestamp;
     }
 
     /** As {@link #scan(byte[], byte[], boolean, int, int, long)} on the caller's thread, or {@link Page#NOT_SERVED}. */
     public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
-        if (ts == NEWEST) {
-            return newest.tryScan(start, end, reverse, limit, maxBytes);
-        }
-        long known = ts == LateTimestamps.PENDING ? currentReadTs() : ts;
-        Page page = known == 0 ? Page.NOT_SERVED : reads.tryScan(start, end, reverse, limit, maxBytes, known);
-        return page == Page.NOT_SERVED ? page : addToReadSet(start, end, reverse, page);
-    }
+        return viewAt(ts).tryScan(start, end, reverse, limit, maxBytes, ts);
+}
 
-    // ---- writes ----------------------------------------------------------------------------------------------------
+// ---- writes ----------------------------------------------------------------------------------------------------
 
     /**
      * The timestamp above which a version from another transaction conflicts with a write of this statement; 0 for the
