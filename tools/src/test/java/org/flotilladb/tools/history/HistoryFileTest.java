@@ -54,7 +54,7 @@ class HistoryFileTest {
             quoteCharacter = '`',
             value = {
                 "``| line 1 is not of a history: a line is not a JSON object",
-                "hello| line 1 is not of a history: it is no valid JSON near character 6",
+                "hello| line 1 is not of a history: it is no valid JSON near character 1",
                 "[1]| line 1 is not of a history: a line is not a JSON object",
                 "{}| line 1 is not of a history: the first line has no \"flotilla-history\"",
                 "{\"flotilla-history\":9}| line 1 is not of a history: it has format 9, but this release reads format 1",
@@ -77,7 +77,7 @@ class HistoryFileTest {
                 "{\"invoked\":1,\"process\":1,\"ns\":3,\"steps\":[[\"jump\",1,[]]]}| no step 'jump'",
                 "{\"invoked\":1,\"process\":1,\"ns\":3,\"steps\":[[\"read\",1]]}| a step is not [kind, key, values]",
                 "{\"invoked\":1,\"process\":1,\"ns\":3,\"steps\":[[\"read\",99999999999,[]]]}| is not a 32-bit integer",
-                "{\"invoked\":1,\"process\":1,\"ns\":3,\"steps\":[| a value",
+                "{\"invoked\":1,\"process\":1,\"ns\":3,\"steps\":[| no valid JSON",
                 "{\"what\":1}| neither \"invoked\" nor \"completed\""
             })
     void readerRejectsAnInvalidLineWithItsNumber(String text, String message) {

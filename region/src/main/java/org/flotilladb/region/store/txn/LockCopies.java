@@ -62,7 +62,7 @@ public final class LockCopies {
         }
         List<byte[]> keys = new ArrayList<>();
         for (LockHolder holder : txn.memoryLocks.transactions()) {
-            for (byte[] key : holder.lacksCopies() ? holder.keys.tailSet(start) : Set.<byte[]>of()) {
+            for (byte[] key : holder.lacksCopies() ? holder.keys.tailSet(start) : List.<byte[]>of()) {
                 // The entry that has latched a key for its holder ends the lock, and would leave the copy behind.
                 boolean isEnding = log.isRangeSettled() && txn.latches.isHeldBy(key, holder.startTs);
                 if (!txn.memoryLocks.get(key).hasCopy() && !isEnding) {
