@@ -67,6 +67,10 @@ class SafePointScenarioTest {
         transaction.put(LEFT, WorkloadKeys.bytes(value));
         transaction.put(RIGHT, WorkloadKeys.bytes(value));
         done(transaction.commit());
+// The reads complete the commit. Their timestamp lets the safe point pass it.
+Transaction reader = two.begin(false);
+assertEquals(List.of(value, value), List.of(read(reader, LEFT), read(reader, RIGHT)));
+reader.rollback();
     }
 
     private String read(Transaction transaction, byte[] key) {
