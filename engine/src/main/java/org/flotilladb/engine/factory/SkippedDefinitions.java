@@ -1,5 +1,6 @@
 package org.flotilladb.engine.factory;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -7,7 +8,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.DbObject;
 import org.h2.engine.MetaRecord;
 import org.h2.engine.SessionLocal;
@@ -40,7 +40,7 @@ public final class SkippedDefinitions {
             kinds.forEach(objects -> objects.forEach(object -> loaded.add(object.getId())));
         }
         List<String> skipped = new ArrayList<>();
-        Table catalog = (Table) H2Fields.CATALOG_TABLE.get(session.getDatabase());
+        Table catalog = H2Sessions.catalogTable(session.getDatabase());
         Cursor rows = catalog.getScanIndex(session).find(session, null, null, false);
         while (rows.next()) {
             MetaRecord record = new MetaRecord(rows.get());

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaCall;
+import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -110,6 +112,12 @@ private static final String SLF4J = "org.slf4j..";
     }
 
     @Test
+void onlyThePackageH2OpensPrivateMembers() {
+noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.internal.h2"))).should()
+.callMethodWhere(JavaCall.Predicates.target(HasName.Predicates.name("setAccessible"))).check(ALL);
+}
+
+@Test
     void shellAndBenchmarkUsePlainJdbc() {
         noClasses()
                 .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo..", "org.flotilladb.tools.bench..", "org.flotilladb.tools.workload.."))

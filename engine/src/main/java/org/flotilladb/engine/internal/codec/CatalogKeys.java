@@ -3,8 +3,7 @@ package org.flotilladb.engine.internal.codec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
-import org.flotilladb.engine.internal.catalog.SchemaChange;
-import org.flotilladb.engine.internal.table.TextIndexes;
+
 
 /**
  * The layout of the key space. Keys begin with {@code m} for metadata, {@code t} for tables or {@code l} for LOBs,
@@ -105,7 +104,7 @@ public final class CatalogKeys {
         return meta(database, 'v').toBytes();
     }
 
-    /** The key that exists while a process changes the catalog; see {@link SchemaChange}. */
+    /** The key that exists while a process changes the catalog; see {@code SchemaChange}. */
     public static byte[] announcement(long database) {
         return meta(database, 'w').toBytes();
     }
@@ -258,7 +257,7 @@ public final class CatalogKeys {
         return index(database, table, index, 0);
     }
 
-    /** @param generation of entries that depend on the order of texts, see {@link TextIndexes}; 0 for other indexes */
+    /** @param generation of entries that depend on the order of texts, see {@code TextIndexes}; 0 for other indexes */
     public static byte[] index(long database, long table, int index, long generation) {
         return table(database, table)
                 .add('i')

@@ -1,13 +1,12 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.flotilladb.engine.internal.FlotillaTableEngine;
 import org.h2.engine.SessionLocal;
 import org.h2.engine.User;
 
 /**
  * Lets users create and alter tables in schemas that they own. H2 requires an administrator for every table with a
  * table engine, because a table engine can run any code. All tables of Flotilla have one. A session therefore has
- * administrator rights from the beginning of CREATE TABLE until H2 has made this check. {@link FlotillaTableEngine}
+ * administrator rights from the beginning of CREATE TABLE until H2 has made this check. {@code FlotillaTableEngine}
  * then checks the owner of the schema, as H2 does for its own tables.
  *
  * <p>H2 first parses the statement, and the query of a temporary table, with the user's own rights. Expressions that H2

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.util.List;
+import org.h2.Driver;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
@@ -13,139 +15,167 @@ import org.h2.message.DbException;
 import org.h2.value.Value;
 
 /**
- * The private members of H2 that the engine uses, because H2 has no interface for its parsed commands. A constant names a field of the
- * class of the given object, or of a superclass. Safe for many threads.
+ * The private members of H2 that the engine uses, because H2 has no interface for its parsed commands. A constant names a field, and
+ * the classes below {@code org.h2} that declare it. Other packages use {@link H2Sessions}, {@link H2Statements}, {@link H2Queries} and
+ * {@link H2Expressions}. Safe for many threads.
  */
-public enum H2Fields {
+enum H2Fields {
     // Sessions and commands.
-    SESSION_USER("user"),
-    SESSION_OF_THREAD("THREAD_LOCAL_SESSION"),
-    CURRENT_SEQUENCE_VALUES("currentValueFor"),
-    SAVEPOINTS("savepoints"),
-    ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd"),
-    STATEMENT_DATA_ID("statementModificationDataId"),
-    SNAPSHOT_DATA_ID("snapshotDataModificationId"),
-    LOB_STORAGE("lobStorage"),
-    SOURCE_COMPILER("compiler"),
-    CATALOG_TABLE("meta"),
-    VIEW_COLUMNS("columnTemplates"),
-    VIEW_DATA_ID("maxDataModificationId"),
-    VIEW_CHECKED_AT("lastModificationCheck"),
-    COMMAND("command"),
-    LATER_COMMANDS("commands"),
-    UNPARSED_REST("remaining"),
-    PREPARED("prepared"),
-    PLANNED_AT("modificationMetaId"),
-    PLANS_ALWAYS("prepareAlways"),
-    SCANNED_ROWS("rowScanCount"),
+    SESSION_USER("user", "engine.SessionLocal"),
+    SESSION_OF_THREAD("THREAD_LOCAL_SESSION", "engine.SessionLocal"),
+    CURRENT_SEQUENCE_VALUES("currentValueFor", "engine.SessionLocal"),
+    SAVEPOINTS("savepoints", "engine.SessionLocal"),
+    ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd", "engine.SessionLocal"),
+    STATEMENT_DATA_ID("statementModificationDataId", "engine.SessionLocal"),
+    SNAPSHOT_DATA_ID("snapshotDataModificationId", "engine.SessionLocal"),
+    LOB_STORAGE("lobStorage", "engine.Database"),
+    SOURCE_COMPILER("compiler", "engine.Database"),
+    CATALOG_TABLE("meta", "engine.Database"),
+    VIEW_COLUMNS("columnTemplates", "table.TableView"),
+    VIEW_DATA_ID("maxDataModificationId", "table.QueryExpressionTable"),
+    VIEW_CHECKED_AT("lastModificationCheck", "table.QueryExpressionTable"),
+    COMMAND("command", "command.CommandList", "jdbc.JdbcPreparedStatement"),
+    LATER_COMMANDS("commands", "command.CommandList"),
+    UNPARSED_REST("remaining", "command.CommandList"),
+    PREPARED("prepared", "command.CommandContainer"),
+    PLANNED_AT("modificationMetaId", "command.Prepared"),
+    PLANS_ALWAYS("prepareAlways", "command.Prepared"),
+    SCANNED_ROWS("rowScanCount", "command.Prepared"),
     // Statements.
-    EXPLAIN_RUNS("executeCommand"),
-    PROCEDURE("procedure"),
-    PROCEDURE_NAME("procedureName"),
-    COMPUTED_TEXT("statement"),
-    SETTING_TYPE("type"),
-    INSERT_QUERY("query"),
-    INSERT_ROWS("valuesExpressionList"),
-    INSERT_IGNORES("ignore"),
-    INSERT_UPDATES("duplicateKeyAssignmentMap"),
-    WRITE_CONDITION("condition"),
-    WRITE_LIMIT("fetchExpr"),
-    TOP_FILTERS("topFilters"),
-    SORTED_BY_INDEX("indexSortedColumns"),
-    SORTED_GROUPS("isGroupSortedQuery"),
-    JUMPS("isDistinctQuery"),
-    ORDER("sort"),
-    QUERY_OFFSET("offsetExpr"),
-    QUERY_FETCH("fetchExpr"),
-    DISTINCT_ON("distinctExpressions"),
-    DISTINCT_COLUMNS("distinctIndexes"),
-    RESULT_COLUMNS("resultColumnCount"),
-    SCRIPT_CHARSET("charset"),
-    SCRIPT_READER("reader"),
-    SCRIPT_HAS_QUIRKS("quirksMode"),
-    SCRIPT_HAS_VARIABLE_BINARY("variableBinary"),
+    EXPLAIN_RUNS("executeCommand", "command.dml.Explain"),
+    PROCEDURE("procedure", "command.dml.ExecuteProcedure"),
+    PROCEDURE_NAME("procedureName", "command.ddl.DeallocateProcedure", "command.ddl.PrepareProcedure"),
+    COMPUTED_TEXT("statement", "command.dml.ExecuteImmediate"),
+    SETTING_TYPE("type", "command.dml.Set"),
+    INSERT_QUERY("query", "command.dml.Insert", "command.dml.Merge"),
+    INSERT_ROWS("valuesExpressionList", "command.dml.CommandWithValues"),
+    INSERT_IGNORES("ignore", "command.dml.Insert"),
+    INSERT_UPDATES("duplicateKeyAssignmentMap", "command.dml.Insert"),
+    WRITE_CONDITION("condition", "command.dml.FilteredDataChangeStatement"),
+    WRITE_LIMIT("fetchExpr", "command.dml.FilteredDataChangeStatement"),
+    TOP_FILTERS("topFilters", "command.query.Select"),
+    SORTED_BY_INDEX("indexSortedColumns", "command.query.Select"),
+    SORTED_GROUPS("isGroupSortedQuery", "command.query.Select"),
+    JUMPS("isDistinctQuery", "command.query.Select"),
+    ORDER("sort", "command.query.Query"),
+    QUERY_OFFSET("offsetExpr", "command.query.Query"),
+    QUERY_FETCH("fetchExpr", "command.query.Query"),
+    DISTINCT_ON("distinctExpressions", "command.query.Select"),
+    DISTINCT_COLUMNS("distinctIndexes", "command.query.Select"),
+    RESULT_COLUMNS("resultColumnCount", "command.query.Query"),
+    SCRIPT_CHARSET("charset", "command.dml.RunScriptCommand"),
+    SCRIPT_READER("reader", "command.dml.ScriptBase"),
+    SCRIPT_HAS_QUIRKS("quirksMode", "command.dml.RunScriptCommand"),
+    SCRIPT_HAS_VARIABLE_BINARY("variableBinary", "command.dml.RunScriptCommand"),
     // DDL statements.
-    IF_EXISTS("ifExists"),
-    IF_NOT_EXISTS("ifNotExists"),
-    TABLE_DATA("data"),
-    GENERATED_RESOLVER("generatedTableFilter"),
-    TABLE_QUERY("asQuery"),
-    DROPPED_TABLES("tables"),
-    SCHEMA("schema"),
-    TABLE_NAME("tableName"),
-    SEQUENCE_OPTIONS("options"),
-    RESTART("restart"),
-    SEQUENCE_MARGIN("margin"),
+    IF_EXISTS("ifExists", "command.ddl.DropTable", "command.ddl.DropSchema", "command.ddl.DropSequence", "command.ddl.DropUser", "command.ddl.DropRole", "command.ddl.DropIndex", "command.ddl.DropView", "command.ddl.DropTrigger", "command.ddl.AlterTableDropConstraint"),
+    IF_NOT_EXISTS("ifNotExists", "command.ddl.CreateTable", "command.ddl.CreateSchema", "command.ddl.CreateSequence", "command.ddl.CreateUser", "command.ddl.CreateRole", "command.ddl.CreateIndex", "command.ddl.AlterTableAlterColumn"),
+    TABLE_DATA("data", "command.ddl.CreateTable"),
+    GENERATED_RESOLVER("generatedTableFilter", "table.Column"),
+    TABLE_QUERY("asQuery", "command.ddl.CreateTable"),
+    DROPPED_TABLES("tables", "command.ddl.DropTable"),
+    SCHEMA("schema", "command.ddl.SchemaCommand", "command.ddl.DropTable$SchemaAndTable"),
+    TABLE_NAME("tableName", "command.ddl.DropTable$SchemaAndTable"),
+    SEQUENCE_OPTIONS("options", "command.ddl.AlterSequence", "command.ddl.CreateSequence"),
+    RESTART("restart", "command.ddl.SequenceOptions", "command.ddl.TruncateTable"),
+    SEQUENCE_MARGIN("margin", "schema.Sequence"),
     // Expressions.
-    SEQUENCE("sequence"),
-    IS_CURRENT_VALUE("current"),
-    FUNCTION_ALIAS("functionAlias"),
-    GROUP_INDEX("groupIndex"),
-    IS_DISTINCT("distinct"),
-    COUNT("count"),
-    ARITHMETIC_TYPE("opType"),
-    COMPARE_TYPE("compareType"),
-    AND_OR_TYPE("andOrType"),
-    IS_NEGATED("not"),
-    BETWEEN_SYMMETRIC("symmetric"),
-    TESTED_BOOLEAN("right"),
-    LIKE_TYPE("likeType"),
-    IGNORES_CASE("ignoreCase"),
-    DEFAULT_ESCAPE("defaultEscape"),
-    HAS_CONSTANT_PATTERN("isInit"),
-    HAS_INVALID_PATTERN("invalidPattern"),
-    PATTERN_TEXT("patternString"),
-    PATTERN_TYPES("patternTypes"),
-    PATTERN_REGEXP("patternRegexp"),
-    MATCHES_START("shortcutToStartsWith"),
-    MATCHES_END("shortcutToEndsWith"),
-    MATCHES_PART("shortcutToContains"),
-    COMPARE_MODE("compareMode"),
-    CHECKED_EXPRESSION("expr"),
-    DEFAULT_EXPRESSION("defaultExpression"),
-    ON_UPDATE_EXPRESSION("onUpdateExpression"),
-    SUBQUERY("query"),
+    SEQUENCE("sequence", "expression.SequenceValue"),
+    IS_CURRENT_VALUE("current", "expression.SequenceValue", "expression.function.CompatibilitySequenceValueFunction"),
+    FUNCTION_ALIAS("functionAlias", "expression.function.JavaFunction", "expression.function.table.JavaTableFunction"),
+    GROUP_INDEX("groupIndex", "command.query.Select"),
+    IS_DISTINCT("distinct", "command.query.Query", "expression.aggregate.AbstractAggregate"),
+    COUNT("count", "expression.aggregate.AggregateDataCount", "expression.aggregate.AggregateDataAvg"),
+    ARITHMETIC_TYPE("opType", "expression.BinaryOperation"),
+    COMPARE_TYPE("compareType", "expression.condition.Comparison"),
+    AND_OR_TYPE("andOrType", "expression.condition.ConditionAndOr", "expression.condition.ConditionAndOrN"),
+    IS_NEGATED("not", "expression.condition.BetweenPredicate", "expression.condition.CompareLike", "expression.condition.ConditionIn", "expression.condition.SimplePredicate"),
+    BETWEEN_SYMMETRIC("symmetric", "expression.condition.BetweenPredicate"),
+    TESTED_BOOLEAN("right", "expression.condition.BooleanTest"),
+    LIKE_TYPE("likeType", "expression.condition.CompareLike"),
+    IGNORES_CASE("ignoreCase", "expression.condition.CompareLike"),
+    DEFAULT_ESCAPE("defaultEscape", "expression.condition.CompareLike"),
+    HAS_CONSTANT_PATTERN("isInit", "expression.condition.CompareLike"),
+    HAS_INVALID_PATTERN("invalidPattern", "expression.condition.CompareLike"),
+    PATTERN_TEXT("patternString", "expression.condition.CompareLike"),
+    PATTERN_TYPES("patternTypes", "expression.condition.CompareLike"),
+    PATTERN_REGEXP("patternRegexp", "expression.condition.CompareLike"),
+    MATCHES_START("shortcutToStartsWith", "expression.condition.CompareLike"),
+    MATCHES_END("shortcutToEndsWith", "expression.condition.CompareLike"),
+    MATCHES_PART("shortcutToContains", "expression.condition.CompareLike"),
+    COMPARE_MODE("compareMode", "expression.condition.CompareLike"),
+    CHECKED_EXPRESSION("expr", "constraint.ConstraintCheck", "constraint.ConstraintDomain"),
+    DEFAULT_EXPRESSION("defaultExpression", "table.Column", "schema.Domain"),
+    ON_UPDATE_EXPRESSION("onUpdateExpression", "table.Column", "schema.Domain"),
+    SUBQUERY("query", "expression.condition.PredicateWithSubquery"),
 
     // Searches and results.
-    EXTERNAL_ROWS("external"),
-    ROW_COUNT("rowCount"),
-    CURRENT_ROW("currentSearchRow"),
-    LAST_RESULT("lastResult"),
-    LAST_EXISTS("lastExists"),
-    CURSOR("cursor"),
-    IS_REVERSE("reverse"),
-    IN_COLUMN("inColumn"),
-    IN_LIST("inList"),
-    IN_RESULT("inResult");
+    EXTERNAL_ROWS("external", "result.LocalResult"),
+    ROW_COUNT("rowCount", "result.LocalResult"),
+    CURRENT_ROW("currentSearchRow", "table.TableFilter"),
+    LAST_RESULT("lastResult", "command.query.Query"),
+    LAST_EXISTS("lastExists", "command.query.Query"),
+    CURSOR("cursor", "table.TableFilter", "index.IndexCursor"),
+    IS_REVERSE("reverse", "index.IndexCursor"),
+    IN_COLUMN("inColumn", "index.IndexCursor"),
+    IN_LIST("inList", "index.IndexCursor"),
+    IN_RESULT("inResult", "index.IndexCursor");
 
-    private static final Method RECOMPILE = method(CommandContainer.class, "recompileIfRequired");
+    
 
     @SuppressWarnings("ImmutableEnumChecker")
     private final ClassValue<Field> fields;
 
-    H2Fields(String name) {
-        fields = new ClassValue<>() {
-            @Override
-            protected Field computeValue(Class<?> owner) {
-                for (Class<?> type = owner; type != null; type = type.getSuperclass()) {
-                    for (Field field : type.getDeclaredFields()) {
-                        if (field.getName().equals(name) && !isOurs(type)) {
-                            field.setAccessible(true);
-                            return field;
-                        }
-                    }
-                }
-                throw otherVersion(new NoSuchFieldException(owner.getName() + "." + name));
-            }
-        };
-    }
+    private final String name;
 
-    /** A subclass of Flotilla may have a field of the same name. */
-    private static boolean isOurs(Class<?> type) {
-        return type.getName().startsWith("org.flotilladb.engine.");
-    }
+@SuppressWarnings("ImmutableEnumChecker")
+private final List<String> owners;
 
-    public Object get(Object owner) {
+H2Fields(String name, String... owners) {
+this.name = name;
+this.owners = List.of(owners);
+fields = new ClassValue<>() {
+@Override
+protected Field computeValue(Class<?> actual) {
+return fieldOf(actual);
+}
+};
+}
+
+private Field fieldOf(Class<?> actual) {
+try {
+for (Class<?> type = actual; type != null; type = type.getSuperclass()) {
+if (owners.stream().map(H2Fields::className).anyMatch(type.getName()::equals)) {
+Field field = type.getDeclaredField(name);
+field.setAccessible(true);
+return field;
+}
+}
+throw new NoSuchFieldException(actual.getName() + "." + name);
+} catch (NoSuchFieldException e) {
+throw otherVersion(e);
+}
+}
+
+/** Throws unless each owner has the field. */
+void resolve() {
+owners.forEach(owner -> fields.get(load(owner)));
+}
+
+/** The one jar has H2 in another package. */
+private static String className(String belowH2) {
+return Driver.class.getPackageName() + "." + belowH2;
+}
+
+static Class<?> load(String belowH2) {
+try {
+return Class.forName(className(belowH2), false, Driver.class.getClassLoader());
+} catch (ClassNotFoundException e) {
+throw otherVersion(e);
+}
+}
+
+public Object get(Object owner) {
         return read(fields.get(owner.getClass()), owner);
     }
 
@@ -170,7 +200,7 @@ public enum H2Fields {
         }
     }
 
-    public void set(Object owner, Object value) {
+    void set(Object owner, Object value) {
         write(fields.get(owner.getClass()), owner, value);
     }
 
@@ -182,57 +212,11 @@ public enum H2Fields {
         }
     }
 
-    public boolean isSet(Object owner) {
+    boolean isSet(Object owner) {
         return (Boolean) get(owner);
     }
 
-    public void increase(Object owner, long amount) {
-        set(owner, (Long) get(owner) + amount);
-    }
-
-    /** Adds one value to H2's state of an aggregate function. */
-    public static void addToAggregate(Object state, SessionLocal session, Value value) {
-        call(Aggregates.ADD, state, session, value);
-    }
-
-    /** Most processes never need this method. */
-    private static final class Aggregates {
-        static final Method ADD = method(stateClass(), "add");
-
-        private static Class<?> stateClass() {
-            try {
-                return Class.forName(AbstractAggregate.class.getPackageName() + ".AggregateData");
-            } catch (ClassNotFoundException e) {
-                throw otherVersion(e);
-            }
-        }
-    }
-
-    static void recompile(CommandContainer command) {
-        call(RECOMPILE, command);
-    }
-
-    /** Finds the only method with this name. */
-    static Method method(Class<?> owner, String name) {
-        Method found = Arrays.stream(owner.getDeclaredMethods())
-                .filter(method -> method.getName().equals(name))
-                .findAny()
-                .orElseThrow(() -> otherVersion(new NoSuchMethodException(owner.getName() + "." + name)));
-        found.setAccessible(true);
-        return found;
-    }
-
-    static Object call(Method method, Object owner, Object... arguments) {
-        try {
-            return method.invoke(owner, arguments);
-        } catch (InvocationTargetException e) {
-            throw DbException.convert(e.getCause());
-        } catch (IllegalAccessException e) {
-            throw otherVersion(e);
-        }
-    }
-
-    private static IllegalStateException otherVersion(ReflectiveOperationException cause) {
+    static IllegalStateException otherVersion(ReflectiveOperationException cause) {
         return new IllegalStateException(
                 "This version of H2 lacks a member that Flotilla needs: use the version that Flotilla depends on.",
                 cause);

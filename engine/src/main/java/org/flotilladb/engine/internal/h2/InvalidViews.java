@@ -29,7 +29,7 @@ public final class InvalidViews {
         for (TableView view : of(database)) {
             if (H2Fields.VIEW_COLUMNS.get(view) instanceof Column[] named) {
                 try {
-                    H2Fields.call(H2Fields.method(Table.class, "setColumns"), view, (Object) Arrays.stream(named)
+                    H2Methods.SET_COLUMNS.call( view, (Object) Arrays.stream(named)
                             .map(column -> new Column(column.getName(), TypeInfo.TYPE_NULL))
                             .toArray(Column[]::new));
                 } catch (DbException e) {

@@ -51,7 +51,7 @@ public final class PreparedPlans {
             parameter.setColumn(null);
         }
         try {
-            H2Fields.recompile(command);
+            H2Methods.RECOMPILE.call(command);
         } finally {
             for (int i = 0; i < values.length; i++) {
                 parameters.get(i).setValue(values[i]);

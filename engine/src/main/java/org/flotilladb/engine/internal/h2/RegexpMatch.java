@@ -18,7 +18,7 @@ import org.h2.value.ValueVarchar;
 
 /** REGEXP_LIKE, REGEXP_REPLACE and REGEXP_SUBSTR, with the arguments, modes and errors of H2. */
 final class RegexpMatch extends CancellableMatch {
-    private static final Method FLAGS = H2Fields.method(RegexpFunction.class, "makeRegexpFlags");
+    
 
     private final String name;
 
@@ -124,7 +124,7 @@ final class RegexpMatch extends CancellableMatch {
     }
 
     private static Matcher matcher(SessionLocal session, Value[] arguments, String flags, boolean allowsGlobal) {
-        int bits = (Integer) H2Fields.call(FLAGS, null, flags, allowsGlobal);
+        int bits = (Integer) H2Methods.REGEXP_FLAGS.call( null, flags, allowsGlobal);
         return Pattern.compile(Objects.requireNonNullElse(text(arguments, 1), ""), bits)
                 .matcher(new CheckedText(session, text(arguments, 0)));
     }

@@ -21,7 +21,7 @@ public final class ScriptFile implements AutoCloseable {
         charset = (Charset) H2Fields.SCRIPT_CHARSET.get(command);
         boolean isOpen = false;
         try {
-            call("openInput", ScriptDecoder.BYTES);
+            H2Methods.OPEN_SCRIPT.call(command,  ScriptDecoder.BYTES);
             reader = new ScriptStatements(ScriptDecoder.decode((Reader) H2Fields.SCRIPT_READER.get(command), charset));
             isOpen = true;
         } catch (IOException e) {
@@ -54,10 +54,8 @@ public final class ScriptFile implements AutoCloseable {
 
     @Override
     public void close() {
-        call("closeIO");
+        H2Methods.CLOSE_SCRIPT.call(command);
     }
 
-    private void call(String method, Object... arguments) {
-        H2Fields.call(H2Fields.method(RunScriptCommand.class.getSuperclass(), method), command, arguments);
-    }
+    
 }

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
-import org.flotilladb.engine.internal.DatabaseOpener;
+
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
@@ -47,7 +47,7 @@ public final class SqlErrorConverter {
     }
 
     /**
-     * H2 reads its limit once, when its classes are loaded. {@link DatabaseOpener} raises it, unless H2 was loaded before.
+     * H2 reads its limit once, when its classes are loaded. {@code DatabaseOpener} raises it, unless H2 was loaded before.
      */
     private static SQLException tooManyTransactions(SQLException e) {
         return new SQLException(

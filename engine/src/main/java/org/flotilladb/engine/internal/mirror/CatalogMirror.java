@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.CommandListener;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
@@ -75,7 +75,7 @@ public final class CatalogMirror extends MirrorContext {
             owner.checkNotReplaced(mirror.catalogVersion().number());
             InvalidViews.nameColumns(mirror.database());
             // H2 has no setting for the storage.
-            H2Fields.LOB_STORAGE.set(
+            H2Sessions.setLobStorage(
                     mirror.database(), new MirrorLobs(mirror.database().getLobStorage()));
             mirror.database().setEventListener(mirror.commands);
             owner.guard().install(mirror.database());

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import static org.flotilladb.engine.internal.pushdown.RowExpression.condition;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -89,16 +89,16 @@ final class ExpressionCompiler {
     }
 
     private RowExpression like(Expression like, int depth) {
-        require(H2Fields.LIKE_TYPE.get(like) != CompareLike.LikeType.REGEXP, "a regular expression");
+        require(H2Expressions.likeType(like) != CompareLike.LikeType.REGEXP, "a regular expression");
         String escape = like.getSubexpressionCount() > 2
                 ? text(like.getSubexpression(2))
-                : (String) H2Fields.DEFAULT_ESCAPE.get(like);
+                : H2Expressions.defaultEscape(like);
         String pattern = LikePattern.withStandardEscape(text(like.getSubexpression(1)), escape == null ? "" : escape);
         RowExpression matches = condition(
-                H2Fields.IGNORES_CASE.isSet(like) ? Operator.ILIKE : Operator.LIKE,
+                H2Expressions.ignoresCase(like) ? Operator.ILIKE : Operator.LIKE,
                 compile(like.getSubexpression(0), depth + 1),
                 RowExpression.constant(ValueVarchar.get(pattern)));
-        return notIf(H2Fields.IS_NEGATED.isSet(like), matches);
+        return notIf(H2Expressions.isNegated(like), matches);
     }
 
     /** Applications also write {@code '%' || ? || '%'}. */
@@ -144,7 +144,7 @@ final class ExpressionCompiler {
     }
 
     private static RowExpression arithmetic(Expression expression, List<RowExpression> operands) {
-        Operator operator = switch ((BinaryOperation.OpType) H2Fields.ARITHMETIC_TYPE.get(expression)) {
+        Operator operator = switch (H2Expressions.arithmeticType(expression)) {
             case PLUS -> Operator.PLUS;
             case MINUS -> Operator.MINUS;
             case MULTIPLY -> Operator.MULTIPLY;
@@ -156,35 +156,33 @@ final class ExpressionCompiler {
     private static RowExpression predicate(Expression expression, List<RowExpression> operands) {
         RowExpression first = operands.get(0);
         if (expression instanceof Comparison) {
-            return comparison((Integer) H2Fields.COMPARE_TYPE.get(expression), first, operands.get(1));
+            return comparison(H2Expressions.compareType(expression), first, operands.get(1));
         }
         if (expression instanceof ConditionAndOr || expression instanceof ConditionAndOrN) {
-            H2Fields field = expression instanceof ConditionAndOr ? H2Fields.AND_OR_TYPE : H2Fields.AND_OR_TYPE;
-            boolean isAnd = (Integer) field.get(expression) == ConditionAndOr.AND;
-            return RowExpression.of(isAnd ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
+            return RowExpression.of(H2Expressions.isAnd(expression) ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
         }
         if (expression instanceof ConditionNot) {
             return not(first);
         }
         if (expression instanceof NullPredicate) {
-            return notIf(H2Fields.IS_NEGATED.isSet(expression), condition(Operator.IS_NULL, first));
+            return notIf(H2Expressions.isNegated(expression), condition(Operator.IS_NULL, first));
         }
         if (expression instanceof BooleanTest) {
             require(first.isCondition(), "a test of a value that is no condition");
-            Boolean tested = (Boolean) H2Fields.TESTED_BOOLEAN.get(expression);
+            Boolean tested = H2Expressions.testedBoolean(expression);
             RowExpression value =
                     RowExpression.constant(tested == null ? ValueNull.INSTANCE : ValueBoolean.get(tested));
-            return notIf(H2Fields.IS_NEGATED.isSet(expression), condition(Operator.NOT_DISTINCT, first, value));
+            return notIf(H2Expressions.isNegated(expression), condition(Operator.NOT_DISTINCT, first, value));
         }
         if (expression instanceof BetweenPredicate) {
-            require(!H2Fields.BETWEEN_SYMMETRIC.isSet(expression), "BETWEEN SYMMETRIC");
+            require(!H2Expressions.isSymmetric(expression), "BETWEEN SYMMETRIC");
             RowExpression outside = condition(
                     Operator.OR,
                     condition(Operator.LESS, first, operands.get(1)),
                     condition(Operator.LESS, operands.get(2), first));
-            return notIf(!H2Fields.IS_NEGATED.isSet(expression), outside);
+            return notIf(!H2Expressions.isNegated(expression), outside);
         }
-        return notIf(H2Fields.IS_NEGATED.isSet(expression), RowExpression.of(Operator.IN, Value.BOOLEAN, operands));
+        return notIf(H2Expressions.isNegated(expression), RowExpression.of(Operator.IN, Value.BOOLEAN, operands));
     }
 
     private static RowExpression comparison(int type, RowExpression left, RowExpression right) {

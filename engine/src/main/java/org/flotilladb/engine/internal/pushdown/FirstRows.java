@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.List;
 import java.util.function.Function;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyCodec;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.BestRows.Kept;
@@ -65,7 +65,7 @@ final class FirstRows {
         boolean isSorted = (isAscending || isDescending) && hasExactBounds(start);
         if (limits == null
                 || limits.end() > ShortcutProbe.rows(MAX_ROWS)
-                || (!isSorted && (Integer) H2Fields.SORTED_BY_INDEX.get(select) > 0)) {
+                || (!isSorted && H2Queries.indexSortedColumns(select) > 0)) {
             return null;
         }
         Shortcut.FIRST_ROWS.count();

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -9,7 +10,6 @@ import java.util.Map;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyCodec;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
@@ -74,7 +74,7 @@ final class JoinLookups {
             Expression value = condition.getExpression();
             if (value instanceof ExpressionColumn column
                     && column.getTableFilter() != null
-                    && H2Fields.CURSOR.get(column.getTableFilter()) instanceof PushdownCursor cursor) {
+                    && H2Queries.cursor(column.getTableFilter()) instanceof PushdownCursor cursor) {
                 outer = cursor;
             } else if (!value.isConstant() && !(value instanceof Parameter) && !(value instanceof ExpressionColumn)) {
                 return null;

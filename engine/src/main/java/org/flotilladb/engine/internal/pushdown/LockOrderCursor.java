@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.Shortcut;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
@@ -46,7 +46,7 @@ final class LockOrderCursor extends PushdownCursor {
         super(filter, namedColumns);
         this.select = filter.getSelect();
         // H2 asks whether the rows have an order before it searches, and how far that goes only afterwards.
-        H2Fields.SORTED_BY_INDEX.set(select, 1);
+        H2Queries.setIndexSortedColumns(select, 1);
     }
 
     /** The first table must get this cursor, whichever the planner chooses. The condition is evaluated before and after sorting. */
@@ -57,7 +57,7 @@ final class LockOrderCursor extends PushdownCursor {
                 && select.getSortOrder() != null
                 && !select.isWithTies()
                 && !select.isFetchPercent()
-                && ((List<?>) H2Fields.TOP_FILTERS.get(select)).stream().allMatch(each -> isOurs((TableFilter) each))
+                && H2Queries.topFilters(select).stream().allMatch(each -> isOurs((TableFilter) each))
                 && isRepeatable(select.getCondition())
                 && select.getExpressions().stream().allMatch(LockOrderCursor::isRepeatable);
     }
@@ -96,7 +96,7 @@ final class LockOrderCursor extends PushdownCursor {
                 && needsNoJoinedTable(select.getExpressions().get(positions[keys]))) {
             keys++;
         }
-        H2Fields.SORTED_BY_INDEX.set(select, keys == positions.length ? IndexSort.FULLY_SORTED : keys);
+        H2Queries.setIndexSortedColumns(select, keys == positions.length ? IndexSort.FULLY_SORTED : keys);
         indexKeys = isOneRange(conditions) ? IndexOrder.sortedKeys(filter, conditions, reverse) : 0;
         sortedKeys = indexKeys >= keys ? 0 : keys;
     }

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
@@ -58,8 +58,8 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
 
     /** Called while H2 plans a statement, possibly several times. */
     public static void install(TableFilter filter, AllColumnsForPlan namedColumns) {
-        if (filter.getIndex() == null && !(H2Fields.CURSOR.get(filter) instanceof PushdownCursor)) {
-            H2Fields.CURSOR.set(
+        if (filter.getIndex() == null && !(H2Queries.cursor(filter) instanceof PushdownCursor)) {
+            H2Queries.setCursor(
                     filter,
                     LockOrderCursor.suits(filter.getSelect())
                             ? new LockOrderCursor(filter, namedColumns)
@@ -103,7 +103,7 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
             return;
         }
         prepare(session, conditions);
-        Object listed = isOneRange ? null : H2Fields.IN_COLUMN.get(this);
+        Object listed = isOneRange ? null : H2Queries.inColumn(this);
         if (isAlwaysFalse() || listed instanceof Column[]) {
             // After prepare(), H2's own next() searches for a list of rows.
             return;
@@ -126,8 +126,8 @@ public class PushdownCursor extends RestartingCursor implements RowsAhead {
 
     /** The values of IN, in the order of the search. */
     private Iterator<Value> listedValues(SessionLocal session, Column column) {
-        Value[] list = (Value[]) H2Fields.IN_LIST.get(this);
-        ResultInterface result = (ResultInterface) H2Fields.IN_RESULT.get(this);
+        Value[] list = H2Queries.inList(this);
+        ResultInterface result = H2Queries.inResult(this);
         ArrayDeque<Value> values = new ArrayDeque<>(list == null ? List.of() : Arrays.asList(list));
         while (list == null && result.next()) {
             values.add(result.currentRow()[0]);

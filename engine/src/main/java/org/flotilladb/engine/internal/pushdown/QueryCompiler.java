@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
@@ -8,7 +10,6 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
@@ -79,7 +80,7 @@ final class QueryCompiler {
         BitSet all = new BitSet();
         boolean areKnown = addReturnedColumns(returned) && addConditionColumns(all);
         all.or(returned);
-        boolean hasOneGroup = H2Fields.GROUP_INDEX.get(select) == null;
+        boolean hasOneGroup = H2Queries.groupColumns(select) == null;
         return areKnown
                 && all.stream().allMatch(column -> {
                     Fidelity fidelity = entries.fidelity(column);
@@ -91,7 +92,7 @@ final class QueryCompiler {
 
     private GroupedQuery compileGroups(EntryLayout entries) {
         List<Expression> all = select.getExpressions();
-        int[] groupIndex = (int[]) H2Fields.GROUP_INDEX.get(select);
+        int[] groupIndex = H2Queries.groupColumns(select);
         List<RowExpression> groupBy = new ArrayList<>();
         BitSet keyExpressions = new BitSet();
         BitSet keyColumns = new BitSet();
@@ -137,7 +138,7 @@ final class QueryCompiler {
     }
 
     private RowAggregate aggregate(Aggregate function) {
-        require(isPlain(function) && !H2Fields.IS_DISTINCT.isSet(function), "an unsupported aggregate");
+        require(isPlain(function) && !H2Expressions.isDistinct(function), "an unsupported aggregate");
         if (function.getSubexpressionCount() == 0) {
             return RowAggregate.COUNT_ALL;
         }
@@ -248,7 +249,7 @@ final class QueryCompiler {
         BitSet used = new BitSet();
         Predicate<Expression> ignoresDuplicates = leaf -> leaf instanceof Aggregate function
                 ? function.getAggregateType() != AggregateType.COUNT_ALL
-                        && H2Fields.IS_DISTINCT.isSet(function)
+                        && H2Expressions.isDistinct(function)
                         && function.getSubexpression(0).isEverything(ExpressionVisitor.QUERY_COMPARABLE_VISITOR)
                 : !(leaf instanceof Rownum);
         boolean suits = hasOneTable()

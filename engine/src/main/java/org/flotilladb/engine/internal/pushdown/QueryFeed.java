@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import java.util.List;
 import java.util.function.Supplier;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.Partial;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
@@ -67,12 +67,12 @@ final class QueryFeed implements KeyCursor {
 
     private void add(Aggregate function, Object state, Partial partial) {
         switch (function.getAggregateType()) {
-            case COUNT_ALL, COUNT -> H2Fields.COUNT.increase(state, partial.count());
+            case COUNT_ALL, COUNT -> H2Expressions.addToCount(state, partial.count());
             case AVG -> {
-                H2Fields.addToAggregate(state, session, partial.value());
-                H2Fields.COUNT.increase(state, partial.count() - 1);
+                H2Expressions.addToAggregate(state, session, partial.value());
+                H2Expressions.addToCount(state, partial.count() - 1);
             }
-            default -> H2Fields.addToAggregate(state, session, partial.value());
+            default -> H2Expressions.addToAggregate(state, session, partial.value());
         }
     }
 

@@ -1,11 +1,12 @@
 package org.flotilladb.engine.internal.pushdown;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
 import org.flotilladb.engine.internal.h2.CommandTree;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;
@@ -50,7 +51,7 @@ final class SearchPlan {
 
     private static int conjunctCount(Expression condition) {
         boolean isAnd = (condition instanceof ConditionAndOr || condition instanceof ConditionAndOrN)
-                && H2Fields.AND_OR_TYPE.get(condition).equals(ConditionAndOr.AND);
+                && H2Expressions.isAnd(condition);
         int count = condition == null || isAnd ? 0 : 1;
         for (int i = 0; isAnd && i < condition.getSubexpressionCount(); i++) {
             count += conjunctCount(condition.getSubexpression(i));
@@ -80,7 +81,7 @@ final class SearchPlan {
                 && running.statement() != select
                 && CommandTree.any(
                         running.statement(),
-                        part -> part instanceof ExistsPredicate && H2Fields.SUBQUERY.get(part) == select);
+                        part -> part instanceof ExistsPredicate && H2Expressions.subquery(part) == select);
     }
 
     private int distinctColumns(EntryLayout layout) {
@@ -133,11 +134,11 @@ final class SearchPlan {
         return !select.isGroupQuery()
                 && !select.isWindowQuery()
                 && !select.isAnyDistinct()
-                && (select.getSortOrder() == null || (Integer) H2Fields.SORTED_BY_INDEX.get(select) > 0);
+                && (select.getSortOrder() == null || H2Queries.indexSortedColumns(select) > 0);
     }
 
     static boolean isSortedByIndex(Select select) {
-        return H2Fields.SORTED_BY_INDEX.get(select).equals(IndexSort.FULLY_SORTED);
+        return H2Queries.indexSortedColumns(select) == IndexSort.FULLY_SORTED;
     }
 
     private static int count(long rows) {

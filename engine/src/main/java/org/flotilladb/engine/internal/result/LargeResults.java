@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.result;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.PlanState;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.QueryRunner;
@@ -31,10 +31,6 @@ public final class LargeResults implements QueryRunner {
     /** H2 reports its progress after so many rows. */
     private static final int STEP_ROWS = 128;
 
-    /** What a query must lose so that H2 returns its rows one by one. */
-    private static final List<H2Fields> CLAUSES =
-            List.of(H2Fields.ORDER, H2Fields.QUERY_OFFSET, H2Fields.QUERY_FETCH, H2Fields.DISTINCT_ON);
-
     /** An Error, because H2 ignores the exceptions of its listener. */
     private static final class Outgrown extends Error {
         private static final long serialVersionUID = 1L;
@@ -52,7 +48,7 @@ public final class LargeResults implements QueryRunner {
         if (query instanceof Select select
                 && !(select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex)) {
             // H2 keeps groups and windows on the heap, also for its file databases.
-            boolean collects = select.isGroupQuery() && !H2Fields.SORTED_GROUPS.isSet(select);
+            boolean collects = select.isGroupQuery() && !H2Queries.hasSortedGroups(select);
             if (collects || select.isWindowQuery() || stopsEarly(session, select)) {
                 return false;
             }
@@ -65,7 +61,7 @@ public final class LargeResults implements QueryRunner {
                 select.getFetch() == null || select.isGroupQuery() ? null : QueryLimits.of(select, session);
         return limits != null
                 && limits.fetch() <= ShortcutProbe.rows(STEP_ROWS)
-                && (select.getSortOrder() == null || (Integer) H2Fields.SORTED_BY_INDEX.get(select) > 0);
+                && (select.getSortOrder() == null || H2Queries.indexSortedColumns(select) > 0);
     }
 
     private static boolean canBuild(SessionLocal session, Query query) {
@@ -111,7 +107,7 @@ public final class LargeResults implements QueryRunner {
         long rowBytes = 0;
         TableFilter filter = query instanceof Select select ? select.getTopTableFilter() : null;
         for (; filter != null; filter = filter.getJoin()) {
-            rowBytes += H2Fields.CURRENT_ROW.get(filter) instanceof SearchRow row ? row.getMemory() : 0;
+            rowBytes += H2Queries.currentRow(filter) == null ? 0 : H2Queries.currentRow(filter).getMemory();
         }
         return rows > session.getDatabase().getMaxMemoryRows()
                 || HeapShare.of(session).isExceeded(rows, rows * rowBytes);
@@ -119,17 +115,17 @@ public final class LargeResults implements QueryRunner {
 
     private static ResultInterface build(SessionLocal session, Query query, long maxRows) {
         QueryLimits own = QueryLimits.of(query, session);
-        if (own == null || !canBuild(session, query) || (query instanceof Select && H2Fields.JUMPS.isSet(query))) {
+        if (own == null || !canBuild(session, query) || (query instanceof Select && H2Queries.jumpsToDistinctValues(query))) {
             return collect(session, query, maxRows);
         }
         QueryLimits limits = new QueryLimits(own.offset(), maxRows > 0 ? Math.min(maxRows, own.fetch()) : own.fetch());
-        SortOrder order = (SortOrder) H2Fields.ORDER.get(query);
-        boolean distinct = H2Fields.IS_DISTINCT.isSet(query)
+        SortOrder order = H2Queries.order(query);
+        boolean distinct = H2Queries.isDistinct(query)
                 || (query instanceof SelectUnion union && union.getUnionType() == UnionType.UNION);
-        int[] distinctOn = query instanceof Select ? (int[]) H2Fields.DISTINCT_COLUMNS.get(query) : null;
+        int[] distinctOn = query instanceof Select ? H2Queries.distinctOnColumns(query) : null;
         boolean isSorted = query instanceof Select
                 && !query.isAnyDistinct()
-                && H2Fields.SORTED_BY_INDEX.get(query).equals(IndexSort.FULLY_SORTED);
+                && H2Queries.indexSortedColumns(query) == IndexSort.FULLY_SORTED;
         Clauses clauses =
                 new Clauses(distinct, distinctOn, order, order != null && !isSorted, limits, query.isWithTies());
         try (ResultBuilder builder = new ResultBuilder(session, query, clauses)) {
@@ -171,25 +167,16 @@ public final class LargeResults implements QueryRunner {
 
     /** Runs a SELECT lazily, without the clauses that the builder applies. */
     private static void addRows(Query select, ResultBuilder builder) {
-        Object[] clauses = CLAUSES.stream().map(field -> field.get(select)).toArray();
-        boolean distinct = H2Fields.IS_DISTINCT.isSet(select);
-        boolean withTies = select.isWithTies();
         Runnable endStream = QueryStreams.prepare(select);
-        CLAUSES.forEach(field -> field.set(select, null));
-        H2Fields.IS_DISTINCT.set(select, false);
-        select.setWithTies(false);
-        try (ResultInterface rows = select.query(0)) {
+Runnable restoreClauses = H2Queries.removeClauses(select);
+try (ResultInterface rows = select.query(0)) {
             boolean needsMore = true;
             while (needsMore && rows.next()) {
                 needsMore = builder.add(rows.currentRow());
             }
         } finally {
             endStream.run();
-            for (int i = 0; i < clauses.length; i++) {
-                CLAUSES.get(i).set(select, clauses[i]);
-            }
-            H2Fields.IS_DISTINCT.set(select, distinct);
-            select.setWithTies(withTies);
+            restoreClauses.run();
         }
     }
 }

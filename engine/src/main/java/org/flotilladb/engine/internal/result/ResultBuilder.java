@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.result;
 
+import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.Shortcut;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
@@ -67,7 +67,7 @@ final class ResultBuilder implements AutoCloseable {
 
     private LocalResult emptyResult() {
         Expression[] columns = query.getExpressions().toArray(new Expression[0]);
-        return new LocalResult(session, columns, query.getColumnCount(), (Integer) H2Fields.RESULT_COLUMNS.get(query));
+        return new LocalResult(session, columns, query.getColumnCount(), H2Queries.resultColumnCount(query));
     }
 
     /** Returns false if no further row is needed. */
@@ -181,8 +181,7 @@ final class ResultBuilder implements AutoCloseable {
                 sorted.drainTo(this::store);
             }
             LocalResult result = emptyResult();
-            H2Fields.EXTERNAL_ROWS.set(result, new StoredRows(file, stored.end()));
-            H2Fields.ROW_COUNT.set(result, rowCount);
+            H2Queries.setRows(result, new StoredRows(file, stored.end()), rowCount);
             isFinished = true;
             return result;
         }

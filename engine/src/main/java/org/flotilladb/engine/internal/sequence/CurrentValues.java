@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
@@ -25,9 +25,8 @@ public final class CurrentValues {
      *
      * @param sequences those of the new mirror
      */
-    @SuppressWarnings("unchecked")
     public static void copy(SessionLocal from, SessionLocal to, SequenceBlocks sequences) {
-        Map<Sequence, Value> old = (Map<Sequence, Value>) H2Fields.CURRENT_SEQUENCE_VALUES.get(from);
+        Map<Sequence, Value> old = H2Sessions.currentSequenceValues(from);
         if (old == null || old.isEmpty()) {
             return;
         }
@@ -38,12 +37,11 @@ public final class CurrentValues {
                 copied.put(same, value);
             }
         });
-        H2Fields.CURRENT_SEQUENCE_VALUES.set(to, copied);
+        H2Sessions.setCurrentSequenceValues(to, copied);
     }
 
-    @SuppressWarnings("unchecked")
     public static void write(SessionLocal from, RowWriter out) {
-        Map<Sequence, Value> known = (Map<Sequence, Value>) H2Fields.CURRENT_SEQUENCE_VALUES.get(from);
+        Map<Sequence, Value> known = H2Sessions.currentSequenceValues(from);
         Map<Sequence, Value> values = known == null ? new HashMap<>() : new HashMap<>(known);
         values.keySet().removeIf(sequence -> !sequence.isValid());
         TypedValues.write(out, from.getLastIdentity(), null);
@@ -66,6 +64,6 @@ public final class CurrentValues {
                 values.put(same, value);
             }
         }
-        H2Fields.CURRENT_SEQUENCE_VALUES.set(to, values);
+        H2Sessions.setCurrentSequenceValues(to, values);
     }
 }

@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.h2.schema.Sequence;
 
@@ -128,7 +128,7 @@ public final class SequenceBlock {
     /** Saves the report of the block's values, which costs more than the insert of a row. */
     void reportAfterEnd() {
         synchronized (sequence) {
-            H2Fields.SEQUENCE_MARGIN.set(sequence, end);
+            H2Sessions.setMargin(sequence, end);
         }
     }
 

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.sequence;
 
+import org.flotilladb.engine.internal.h2.H2Statements;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.flotilladb.engine.internal.table.TakenSequenceValues.Received;
@@ -88,7 +88,7 @@ final class StatementValues {
     private static int rows(SessionLocal session) {
         RunningCommand running = RunningCommand.of(session);
         return running != null && running.statement() instanceof Insert insert
-                ? Math.max(1, ((List<?>) H2Fields.INSERT_ROWS.get(insert)).size())
+                ? Math.max(1, H2Statements.valueRows(insert).size())
                 : 1;
     }
 

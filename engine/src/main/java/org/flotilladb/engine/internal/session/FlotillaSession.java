@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.base.FailureKind;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -23,7 +24,6 @@ import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.h2.ErrorAdvice;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.PreparedPlans;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
@@ -310,7 +310,7 @@ public final class FlotillaSession implements MovableSession {
                 ? connection.hadTransaction()
                 : connection.isTransactionOpen()
                         || (!h2.getAutoCommit()
-                                && (TransactionModes.hasSavepoints(h2) || H2Fields.ENDS_WITH_TRANSACTION.isSet(h2)));
+                                && (TransactionModes.hasSavepoints(h2) || H2Sessions.endsWithTransaction(h2)));
     }
 
     @Override

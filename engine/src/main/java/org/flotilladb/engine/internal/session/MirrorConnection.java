@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;
@@ -240,7 +240,7 @@ final class MirrorConnection {
 
     /** Rolls back a transaction that the application continues. H2 would switch autocommit on again after BEGIN. */
     void beginAgain() throws SQLException {
-        boolean hasBegin = H2Fields.ENDS_WITH_TRANSACTION.isSet(session);
+        boolean hasBegin = H2Sessions.endsWithTransaction(session);
         h2.rollback();
         if (hasBegin) {
             session.begin();

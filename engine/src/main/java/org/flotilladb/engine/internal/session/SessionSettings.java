@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.session;
 
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -8,7 +9,6 @@ import org.flotilladb.engine.MovableSession.KeptState;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.sequence.CurrentValues;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.keyspace.Staleness;
@@ -26,7 +26,7 @@ final class SessionSettings {
 
     static void copy(SessionLocal from, SessionLocal to, SequenceBlocks sequences) {
         to.setAutoCommit(from.getAutoCommit());
-        H2Fields.ENDS_WITH_TRANSACTION.set(to, H2Fields.ENDS_WITH_TRANSACTION.get(from));
+        H2Sessions.setEndsWithTransaction(to, H2Sessions.endsWithTransaction(from));
         to.setIsolationLevel(from.getIsolationLevel());
         to.setLockTimeout(from.getLockTimeout());
         to.setQueryTimeout(from.getQueryTimeout());

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.statement;
 
+import org.flotilladb.engine.internal.h2.H2Statements;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterTableAddConstraint;
@@ -65,7 +65,7 @@ public enum DdlKind {
 
     static DdlKind of(DefineCommand statement) {
         CreateTableData created =
-                statement instanceof CreateTable ? (CreateTableData) H2Fields.TABLE_DATA.get(statement) : null;
+                statement instanceof CreateTable ? H2Statements.tableData(statement) : null;
         if (created != null ? createsNoSharedTable(statement, created) : dropsLocalTables(statement)) {
             return LOCAL;
         }
@@ -76,16 +76,16 @@ public enum DdlKind {
             return SHARED;
         }
         boolean looksFirst = (CREATED_IF_MISSING.contains(statement.getClass())
-                        && H2Fields.IF_NOT_EXISTS.isSet(statement))
-                || (DROPPED_IF_PRESENT.contains(statement.getClass()) && H2Fields.IF_EXISTS.isSet(statement))
+                        && H2Statements.hasIfNotExists(statement))
+                || (DROPPED_IF_PRESENT.contains(statement.getClass()) && H2Statements.hasIfExists(statement))
                 // TRUNCATE deletes a few rows like DELETE. With RESTART it resets sequences, which changes the catalog.
-                || (statement instanceof TruncateTable && !H2Fields.RESTART.isSet(statement));
+                || (statement instanceof TruncateTable && !H2Statements.restartsIdentity(statement));
         return looksFirst ? CONDITIONAL : SINGLE;
     }
 
     private static boolean createsNoSharedTable(Prepared statement, CreateTableData table) {
-        if (!table.temporary && H2Fields.IF_NOT_EXISTS.isSet(statement)) {
-            Schema schema = (Schema) H2Fields.SCHEMA.get(statement);
+        if (!table.temporary && H2Statements.hasIfNotExists(statement)) {
+            Schema schema = H2Statements.schema(statement);
             return schema.resolveTableOrView(statement.getSession(), table.tableName) != null;
         }
         // A foreign key would change the table that it refers to.
@@ -101,13 +101,9 @@ public enum DdlKind {
         if (!(statement instanceof DropTable)) {
             return false;
         }
-        for (Object name : (List<?>) H2Fields.DROPPED_TABLES.get(statement)) {
-            Schema schema = (Schema) H2Fields.SCHEMA.get(name);
-            Table table = schema == null
-                    ? null
-                    : schema.findTableOrView(statement.getSession(), (String) H2Fields.TABLE_NAME.get(name));
-            boolean isHarmless = table == null
-                    ? H2Fields.IF_EXISTS.isSet(statement)
+        for (Table table : H2Statements.droppedTables(statement)) {
+boolean isHarmless = table == null
+                    ? H2Statements.hasIfExists(statement)
                     : table.isTemporary() && !table.isGlobalTemporary();
             if (!isHarmless) {
                 return false;

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.statement;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Statements;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -8,7 +10,6 @@ import java.util.Set;
 import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
@@ -144,8 +145,7 @@ public final class StatementAnalyzer {
             return result(Kind.QUERY, List.of());
         }
         if (statement instanceof PrepareProcedure || statement instanceof DeallocateProcedure) {
-            return result(statement instanceof PrepareProcedure ? Kind.PREPARE : Kind.DEALLOCATE, List.of((String)
-                    H2Fields.PROCEDURE_NAME.get(statement)));
+            return result(statement instanceof PrepareProcedure ? Kind.PREPARE : Kind.DEALLOCATE, List.of(H2Statements.procedureName(statement)));
         }
         if (ScriptFile.canRead(written)) {
             traits.add(Trait.AUDITED);
@@ -184,16 +184,16 @@ public final class StatementAnalyzer {
 
     private Kind change(DataChangeStatement change) {
         if (change instanceof Update || change instanceof Delete) {
-            if (parts.queries == 0 && parts.filters == 1 && H2Fields.WRITE_LIMIT.get(change) == null) {
+            if (parts.queries == 0 && parts.filters == 1 && H2Statements.limit(change) == null) {
                 traits.add(Trait.WRITES_PLAINLY);
-                set(Trait.WRITES_BY_KEY, comparesColumnWithValue(H2Fields.WRITE_CONDITION.get(change)));
+                set(Trait.WRITES_BY_KEY, comparesColumnWithValue(H2Statements.condition(change)));
             }
             return change instanceof Update ? Kind.UPDATE : Kind.DELETE;
         }
         set(Trait.COPIES_ROWS, parts.filters > 0);
         if (change instanceof Insert
-                && !H2Fields.INSERT_IGNORES.isSet(change)
-                && H2Fields.INSERT_UPDATES.get(change) == null) {
+                && !H2Statements.ignoresDuplicates(change)
+                && H2Statements.duplicateKeyUpdates(change) == null) {
             set(Trait.ONLY_INSERTS, !traits.contains(Trait.WRITES_IN_QUERY));
             if (parts.queries == 0) {
                 parts.evaluatesOnce(SequenceRequest.Values.ONE_BEFORE_WAITING);
@@ -204,7 +204,7 @@ public final class StatementAnalyzer {
 
     private static boolean comparesColumnWithValue(@Nullable Object condition) {
         if (!(condition instanceof Comparison comparison)
-                || !H2Fields.COMPARE_TYPE.get(comparison).equals(Comparison.EQUAL)) {
+                || H2Expressions.compareType(comparison) != Comparison.EQUAL) {
             return false;
         }
         Expression value = comparison.getSubexpression(1);
@@ -220,8 +220,8 @@ public final class StatementAnalyzer {
                 || statement instanceof CreateIndex;
         if (statement instanceof CreateTable) {
             traits.add(Trait.CREATES_TABLE);
-            set(Trait.USES_DEFAULT_ENGINE, ((CreateTableData) H2Fields.TABLE_DATA.get(statement)).tableEngine == null);
-            readsRows = H2Fields.TABLE_QUERY.get(statement) != null;
+            set(Trait.USES_DEFAULT_ENGINE, H2Statements.tableData(statement).tableEngine == null);
+            readsRows = H2Statements.tableQuery(statement) != null;
         }
         set(Trait.ADDS_COLUMN_IF_MISSING, statement instanceof AlterTableAlterColumn && kind == DdlKind.CONDITIONAL);
         set(

@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.statement;
 
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
-import org.flotilladb.engine.internal.h2.H2Fields;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;
@@ -105,7 +105,7 @@ final class StatementParts {
     private void addSequence(Expression call) {
         sequenceCalls++;
         if (call instanceof SequenceValue) {
-            sequences.add((Sequence) H2Fields.SEQUENCE.get(call));
+            sequences.add(H2Expressions.sequence(call));
             return;
         }
         // NEXTVAL('name') finds its sequence only when it runs. The text may have a schema and quotes.
