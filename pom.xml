@@ -94,7 +94,7 @@
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
     <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations</test.excludedGroups>
     <test.groups />
-    <spotless.check.skip>false</spotless.check.skip>
+    <spotless.check.skip>true</spotless.check.skip>
   </properties>
 
   <dependencyManagement>
@@ -153,6 +153,7 @@
     <!-- Only the compiler reads the annotations for nullness, so applications do not get them. -->
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>provided</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -251,9 +252,10 @@
 
   <profiles>
     <profile>
+      <!-- The format, Error Prone and NullAway, for the classes that are compiled. `.ci/run lint` checks all of them. -->
       <id>lint</id>
-      <activation><property><name>!fast</name></property></activation>
       <properties>
+        <spotless.check.skip>false</spotless.check.skip>
         <!-- Warnings fail no build and take a third of its time. -Derrorprone.warnings= shows them. -->
         <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
         <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-sources/.* ${errorprone.warnings} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
@@ -315,11 +317,6 @@
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties><test.excludedGroups /></properties>
-    </profile>
-    <profile>
-      <id>fast</id>
-      <activation><property><name>fast</name></property></activation>
-      <properties><spotless.check.skip>true</spotless.check.skip></properties>
     </profile>
   </profiles>
 </project>

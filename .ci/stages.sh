@@ -59,7 +59,7 @@ stage() { # name, function
 # Maven compiles only what has changed, so the stages after verify use its classes.
 tests() { # options of Maven
   touch "$scratch/expects-tests"
-  maven -Dfast test -Dtest.excludedGroups= "$@"
+  maven test -Dtest.excludedGroups= "$@"
 }
 
 summary() {

@@ -37,6 +37,7 @@
     <dependency><groupId>io.smallrye.config</groupId><artifactId>smallrye-config-core</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-jdbc</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
 </project>

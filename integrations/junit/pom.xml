@@ -24,7 +24,7 @@
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-context</artifactId><scope>provided</scope><optional>true</optional></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId><scope>provided</scope><optional>true</optional></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

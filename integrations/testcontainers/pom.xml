@@ -21,6 +21,7 @@
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla</artifactId></dependency>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-jdbc</artifactId></dependency>
     <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

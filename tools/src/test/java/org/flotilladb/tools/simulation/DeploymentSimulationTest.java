@@ -226,7 +226,7 @@ class DeploymentSimulationTest {
         } catch (RuntimeException | AssertionError e) {
             throw new SimulationFailure(
                     "Seed " + seed + ": " + e.getMessage()
-                            + "\n  repeat this run: mvn -Dfast -pl tools -am test -Dtest=DeploymentSimulationTest -Dflotilla.seeds=1 -Dflotilla.seed="
+                            + "\n  repeat this run: mvn -pl tools -am test -Dtest=DeploymentSimulationTest -Dflotilla.seeds=1 -Dflotilla.seed="
                             + seed,
                     e);
         }
