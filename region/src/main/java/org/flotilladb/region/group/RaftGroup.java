@@ -324,7 +324,9 @@ public final class RaftGroup {
      * @return whether the batch requires an fsync
      */
     public boolean collect(LogBatch batch, BiConsumer<RaftGroup, Message> send) {
-        ready = node.ready();
+        assert ready == null : this + " has not finished its last round";
+ready = node.ready();
+assert ready.snapshot() == null || waiting.isEmpty() : this + " installs a snapshot over waiting entries";
         for (Message message : ready.messagesBeforePersist()) {
             if (message.type() == MessageType.STORAGE_APPEND) {
                 afterSync = message.responses();
@@ -420,7 +422,9 @@ public final class RaftGroup {
         waiting.addAll(ready.committedEntries());
         while (!waiting.isEmpty() && machine.mayApply(waiting.peek())) {
             Entry entry = waiting.poll();
-            appliedNow.add(entry);
+            assert entry.index() == applied + 1 : this + " applies " + entry.index() + " after " + applied;
+assert entry.index() <= node.commitIndex() : this + " applies an entry that is not committed";
+appliedNow.add(entry);
             applied = entry.index();
             if (entry.type() == EntryType.NORMAL) {
                 machine.apply(entry, effects.batch());
@@ -463,7 +467,8 @@ public final class RaftGroup {
         Ready done = ready;
         ready = null;
         if (done.snapshot() != null) {
-            applied = done.snapshot().index();
+            assert done.snapshot().index() >= applied : this + " goes back by a snapshot";
+applied = done.snapshot().index();
             members = done.snapshot().confState();
         }
         if (!changes.isEmpty()) {
@@ -592,7 +597,8 @@ public final class RaftGroup {
     public void truncate(long durableIndex, LogBatch batch) {
         long upTo = Math.min(allowedTruncation, durableIndex);
         if (upTo >= storage.firstIndex()) {
-            storage.truncate(upTo, batch);
+            assert upTo <= applied : this + " truncates entries that it has not applied";
+storage.truncate(upTo, batch);
         }
     }
 

@@ -114,7 +114,8 @@ final class LogSyncer {
         if (written == synced || isSyncing()) {
             return;
         }
-        long batch = written;
+        assert synced < written && requested <= synced : "an fsync is ahead of the writes";
+long batch = written;
         requested = batch;
         syncTicks = 0;
         Runnable sync = () -> syncOutsideLoop(batch);

@@ -140,7 +140,8 @@ final class RoundProcessor {
         if (syncer.synced() == released) {
             return;
         }
-        released = syncer.synced();
+        assert released < syncer.synced() : "a durable batch has become unsynced";
+released = syncer.synced();
         for (Iterator<RaftGroup> groups = unsynced.values().iterator(); groups.hasNext(); ) {
             RaftGroup group = groups.next();
             HostedPeer peer = hosted.get(group.groupId());

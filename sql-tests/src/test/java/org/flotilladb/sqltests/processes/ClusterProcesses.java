@@ -26,7 +26,7 @@ public final class ClusterProcesses implements AutoCloseable {
      * restart than their statements.
      */
     private static final List<String> APPLICATION_OPTIONS =
-            List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+            List.of("-Xmx512m", "-XX:+UseSerialGC", "-ea:org.flotilladb...", "-XX:TieredStopAtLevel=1");
 
     private final Path directory;
     private final List<String> options;

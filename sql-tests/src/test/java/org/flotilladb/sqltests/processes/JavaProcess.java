@@ -25,7 +25,7 @@ public final class JavaProcess implements AutoCloseable {
 
     /** The default options of a JVM. */
     public static final List<String> USUAL_OPTIONS = Stream.concat(
-                    Stream.of("-Xmx512m", "-XX:+UseSerialGC"),
+                    Stream.of("-Xmx512m", "-XX:+UseSerialGC", "-ea:org.flotilladb..."),
                     // The compilers and verifiers of several new processes would take most of a short test.
                     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                             .filter(option -> option.matches(

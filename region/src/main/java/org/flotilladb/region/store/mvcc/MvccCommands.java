@@ -315,7 +315,8 @@ public final class MvccCommands {
     /** Writes the committed version directly, for a one-phase commit. */
     public static void onePhase(KvReader reader, Mutation mutation, long startTs, long commitTs, Writes writes) {
         byte[] key = mutation.getKey().toByteArray();
-        byte[] record = switch (mutation.getKind()) {
+        assert commitTs > startTs : "a transaction commits before its start";
+byte[] record = switch (mutation.getKind()) {
             case PUT, INSERT -> {
                 byte[] value = mutation.getValue().toByteArray();
                 if (value.length > WriteRecord.MAX_INLINE_BYTES) {
@@ -355,7 +356,8 @@ public final class MvccCommands {
                                     : "the transaction has no lock on this key")
                     .build();
         }
-        if (commitTs < lock.minCommitTs()) {
+        assert lock.startTs() == startTs : "the lock belongs to another transaction";
+if (commitTs < lock.minCommitTs()) {
             return KeyError.newBuilder()
                     .setCommitTsTooLowMin(lock.minCommitTs())
                     .build();

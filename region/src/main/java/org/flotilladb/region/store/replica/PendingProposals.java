@@ -183,7 +183,9 @@ public final class PendingProposals implements CommandLog {
             answer = late -> {};
         }
         RaftGroup group = replica.group();
-        open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
+        assert group.node().isLeader() : group + " has proposed without leading";
+assert open.isEmpty() || open.getLast().index < group.node().lastIndex() : "proposals are out of order";
+open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
     }
 
     /** Passes an entry to the Raft group. Returns the error if it is not accepted, or null. */
