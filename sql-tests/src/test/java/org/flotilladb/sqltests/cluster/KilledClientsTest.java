@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.cluster;
 
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -36,42 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills client processes at each kind of message that clients send, both before and after a node has received it.
  * Afterwards another client must be able to write the same rows, and must find the transaction of the killed client
  * completely or not at all. The times are only printed. The simulator checks the order of events (DyingClientTest in
- * region).
+ * tools).
  */
 @Tag("slow")
 class KilledClientsTest {
-
-    /** Messages that Stores and administrators send, and single requests of users without a transaction. */
-    private static final Set<String> NOT_IN_TRANSACTIONS = Set.of(
-            "COMMAND_NOT_SET",
-            "CHANGE_PEERS",
-            "TRANSFER_LEADER",
-            "SNAPSHOT_CHUNK",
-            "PREPARE_MERGE",
-            "COMMIT_MERGE",
-            "REFUSE_MERGE",
-            "REMOVE_RANGE",
-            "COMPACT_STORE",
-            "REGION_HEARTBEAT",
-            "REGISTER_STORE",
-            "JOIN",
-            "STORE_HEARTBEAT",
-            "CHANGE_MEMBERS",
-            "LOCK_WAITS",
-            "LIST_WAITS",
-            "INQUIRY",
-            "SAFE_POINT",
-            "SET_SETTINGS",
-            "LIST_STORES",
-            "LIST_REGIONS",
-            "LIST_OPERATORS",
-            "AUDIT",
-            "SPLIT_AT",
-            "MOVE_LEADER",
-            "MOVE_PEER",
-            "CANCEL_OPERATOR",
-            "SET_STORE_STATE",
-            "MERGE_REGION");
 
     /** A client sends these requests when it connects, and possibly never again. */
     private static final Set<String> WHILE_CONNECTING = Set.of("LOCATE", "CLUSTER_INFO");
@@ -91,7 +60,7 @@ class KilledClientsTest {
     @Test
     void otherClientContinuesAfterKillAtEachMessage() throws Exception {
         List<Point> points = new ArrayList<>();
-        for (String message : messages()) {
+        for (String message : TransactionRequests.kinds()) {
             ClientScenario life = ClientScenario.with(message);
             assertNotNull(life, "no client here sends " + message + ": add a scenario that sends it");
             points.add(new Point(message, false, life, points.size()));
@@ -135,8 +104,8 @@ class KilledClientsTest {
         try (JavaProcess client =
                 JavaProcess.start(folder, SHORT_LIVED, ClientScenarioProcess.class.getName(), arguments, line -> {})) {
             KillPoint killPoint =
-                    cluster.killAt(client, envelope -> message(envelope).equals(point.message()), point.afterwards());
-            killPoint.lose(envelope -> message(envelope).equals(point.life().lost()));
+                    cluster.killAt(client, envelope -> TransactionRequests.kindOf(envelope).equals(point.message()), point.afterwards());
+            killPoint.lose(envelope -> TransactionRequests.kindOf(envelope).equals(point.life().lost()));
             if (WHILE_CONNECTING.contains(point.message())) {
                 killPoint.arm();
                 client.send("\n");
@@ -215,20 +184,4 @@ class KilledClientsTest {
         }
     }
 
-    private static List<String> messages() {
-        return Stream.concat(
-                        Stream.of(RegionRequest.CommandCase.values()), Stream.of(PlacementRequest.CommandCase.values()))
-                .map(Enum::name)
-                .filter(name -> !NOT_IN_TRANSACTIONS.contains(name))
-                .toList();
-    }
-
-    private static String message(Envelope envelope) {
-        return switch (envelope.getBodyCase()) {
-            case REGION_REQUEST -> envelope.getRegionRequest().getCommandCase().name();
-            case PLACEMENT_REQUEST ->
-                envelope.getPlacementRequest().getCommandCase().name();
-            default -> envelope.getBodyCase().name();
-        };
-    }
 }

@@ -67,7 +67,7 @@ public enum ClientScenario {
             first.commit();
         }
     },
-    LOCKS_AND_LETS_GO("LOCK_KEYS", "UNLOCK_KEYS") {
+    LOCKS_AND_LETS_GO("LOCK_KEYS", "UNLOCK_KEYS", "RENEW_LEASE") {
         @Override
         void live(Connection first, Connection second, ScenarioRows rows) throws SQLException {
             read(first, "SELECT text FROM lives WHERE id = " + rows.ids().get(0) + " FOR UPDATE");

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -37,40 +38,6 @@ class DyingClientTest extends ReadScenario {
      * After a lock has expired, the other client may have to wait for its next attempt and for some status requests.
      */
     private static final long NEXT_TRY_MS = 500;
-
-    /** Requests to Regions from other Stores, or from the operators of the Placement Driver. */
-    private static final Set<String> NOT_FROM_CLIENTS = Set.of(
-            "CHANGE_PEERS",
-            "TRANSFER_LEADER",
-            "SNAPSHOT_CHUNK",
-            "PREPARE_MERGE",
-            "COMMIT_MERGE",
-            "REFUSE_MERGE",
-            "COMPACT_STORE",
-            "REMOVE_RANGE");
-
-    /** Requests to the Placement Driver from Stores, and single admin commands, which belong to no transaction. */
-    private static final Set<String> IN_NO_TRANSACTION = Set.of(
-            "REGION_HEARTBEAT",
-            "REGISTER_STORE",
-            "JOIN",
-            "STORE_HEARTBEAT",
-            "CHANGE_MEMBERS",
-            "LOCK_WAITS",
-            "LIST_WAITS",
-            "INQUIRY",
-            "SAFE_POINT",
-            "SET_SETTINGS",
-            "LIST_STORES",
-            "LIST_REGIONS",
-            "LIST_OPERATORS",
-            "AUDIT",
-            "SPLIT_AT",
-            "MOVE_LEADER",
-            "MOVE_PEER",
-            "CANCEL_OPERATOR",
-            "SET_STORE_STATE",
-            "MERGE_REGION");
 
     private final Set<String> diedBefore = new HashSet<>();
     private TransactionClient other;
@@ -253,17 +220,8 @@ class DyingClientTest extends ReadScenario {
             }
             assertTrue(died, "one life is not like the other: " + life.name);
         }
-        Set<String> expected = new TreeSet<>();
-        for (RegionRequest.CommandCase kind : RegionRequest.CommandCase.values()) {
-            expected.add(kind.name());
-        }
-        for (PlacementRequest.CommandCase kind : PlacementRequest.CommandCase.values()) {
-            expected.add(kind.name());
-        }
-        expected.remove("COMMAND_NOT_SET");
-        expected.removeAll(NOT_FROM_CLIENTS);
-        expected.removeAll(IN_NO_TRANSACTION);
-        assertEquals(Set.of(), without(expected, diedBefore), "no scenario ends before one of these messages: add one");
+        Set<String> expected = new TreeSet<>(TransactionRequests.kinds());
+assertEquals(Set.of(), without(expected, diedBefore), "no scenario ends before one of these messages: add one");
         System.out.println(lives + " scenarios; in " + outlived + " the locks of the dead client had to expire, and in "
                 + committed + " its transaction was committed");
         assertTrue(outlived > 0 && committed > 0);

@@ -1,5 +1,6 @@
 package org.flotilladb.tools.simulation;
 
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.proto.Envelope;
@@ -98,7 +99,7 @@ final class MortalClient implements MessageTransport {
         if (node.dead()) {
             return;
         }
-        String kind = kind(request);
+        String kind = TransactionRequests.kindOf(request);
         sent.add(kind);
         if (sent.size() == diesBefore || kind.equals(diesBeforeKind)) {
             throw node.die("send");
@@ -108,15 +109,6 @@ final class MortalClient implements MessageTransport {
         if (sent.size() == diesAfter) {
             throw node.die("sent");
         }
-    }
-
-    private static String kind(Envelope request) {
-        return switch (request.getBodyCase()) {
-            case REGION_REQUEST -> request.getRegionRequest().getCommandCase().name();
-            case PLACEMENT_REQUEST ->
-                request.getPlacementRequest().getCommandCase().name();
-            default -> request.getBodyCase().name();
-        };
     }
 
     private void noteLocks(RegionRequest request) {
