@@ -2,11 +2,10 @@ package org.flotilladb.base;
 
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.List;
 
 /** The JIT compilers of this process. */
 public final class JitCompilers {
-private JitCompilers() {}
+    private JitCompilers() {}
 
     /** How long they have worked; 0 if the JVM does not report it. */
     public static long totalMs() {

@@ -7,14 +7,14 @@ public enum RemoteReadReason {
     NO_NODE("the client has no node of its own, and one request is not sufficient"),
     NO_REPLICA("this node has no replica of the rows"),
     /** The replica has requested one. */
-NO_LEASE("the replica of this node has no lease yet"),
+    NO_LEASE("the replica of this node has no lease yet"),
     /** An entry that may be committed may write the key. */
-NOT_APPLIED("the replica of this node has not applied its log in time"),
+    NOT_APPLIED("the replica of this node has not applied its log in time"),
     ROW_LOCKED("another transaction is committing a row that the query reads"),
     ROW_CHANGED("rows changed while the query read them"),
     RANGE_CHANGED("a Region is splitting, merging or moving"),
     // The engine finds the following reasons itself.
-ISOLATION("the isolation level is not READ COMMITTED"),
+    ISOLATION("the isolation level is not READ COMMITTED"),
     LOCKING("the query locks or writes rows"),
     FUNCTION("the query calls a function that is not deterministic or has effects"),
     SEQUENCE("the query uses a sequence"),

@@ -162,9 +162,9 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     /** Returns the configuration of the node of a {@code node:} URL. */
     NodeConfig node() {
         return new NodeConfig(path, settings);
-}
+    }
 
-private static JdbcUrl cluster(String url, String location, Map<UrlSetting, String> settings) throws SQLException {
+    private static JdbcUrl cluster(String url, String location, Map<UrlSetting, String> settings) throws SQLException {
         int slash = location.indexOf('/');
         String hostList = slash < 0 ? location : location.substring(0, slash);
         String name = slash < 0 || slash == location.length() - 1 ? DEFAULT_DATABASE : location.substring(slash + 1);

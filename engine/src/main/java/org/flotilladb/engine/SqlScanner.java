@@ -134,21 +134,21 @@ public final class SqlScanner {
     }
 
     /** @param start the position of a digit, or of a point before one */
-static int endOfNumber(String sql, int start) {
-SqlScanner scanner = new SqlScanner();
-scanner.accept(sql.charAt(start));
-int end = start + 1;
-while (end < sql.length() && scanner.accept(sql.charAt(end)) && scanner.inNumber()) {
-end++;
-}
-return end;
-}
+    static int endOfNumber(String sql, int start) {
+        SqlScanner scanner = new SqlScanner();
+        scanner.accept(sql.charAt(start));
+        int end = start + 1;
+        while (end < sql.length() && scanner.accept(sql.charAt(end)) && scanner.inNumber()) {
+            end++;
+        }
+        return end;
+    }
 
-private boolean inNumber() {
-return lexeme != Lexeme.WORD && lexeme != Lexeme.PARAMETER && lexeme != Lexeme.OTHER;
-}
+    private boolean inNumber() {
+        return lexeme != Lexeme.WORD && lexeme != Lexeme.PARAMETER && lexeme != Lexeme.OTHER;
+    }
 
-private void begin(Part next) {
+    private void begin(Part next) {
         part = next;
         depth += next == Part.BLOCK_COMMENT ? 1 : 0;
         previous = 0;

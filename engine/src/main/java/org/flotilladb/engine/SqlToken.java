@@ -1,6 +1,5 @@
 package org.flotilladb.engine;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -23,9 +22,11 @@ public record SqlToken(Kind kind, String text, int start) {
         /** A keyword, or a name without quotes. */
         WORD,
         /** With its quotes, and with the prefix {@code U&} if it has Unicode escapes. */
-QUOTED_NAME, STRING, NUMBER,
-/** {@code ?} or {@code $}, and the digits of an index. */
-PARAMETER,
+        QUOTED_NAME,
+        STRING,
+        NUMBER,
+        /** {@code ?} or {@code $}, and the digits of an index. */
+        PARAMETER,
         COMMENT,
         /** Any other character. */
         SYMBOL
@@ -37,20 +38,22 @@ PARAMETER,
     }
 
     /** Returns the next token that is no comment. At the end of the text it is empty. */
-public static SqlToken code(String sql, int from) {
-SqlToken token = next(sql, from);
-while (token.kind == Kind.COMMENT) {
-token = next(sql, token.end());
-}
-return token;
-}
+    public static SqlToken code(String sql, int from) {
+        SqlToken token = next(sql, from);
+        while (token.kind == Kind.COMMENT) {
+            token = next(sql, token.end());
+        }
+        return token;
+    }
 
-/** Returns the first tokens that are no comments, padded with {@link #NONE}. The rest is not read. */
+    /** Returns the first tokens that are no comments, padded with {@link #NONE}. The rest is not read. */
     public static List<SqlToken> head(String sql, int count) {
-        return Stream.iterate(code(sql, 0), token -> code(sql, token.end())).limit(count).toList();
-}
+        return Stream.iterate(code(sql, 0), token -> code(sql, token.end()))
+                .limit(count)
+                .toList();
+    }
 
-/** Returns the tokens and the comments. */
+    /** Returns the tokens and the comments. */
     public static Stream<SqlToken> stream(String sql) {
         return Stream.iterate(next(sql, 0), token -> !token.text.isEmpty(), token -> next(sql, token.end()));
     }
@@ -73,41 +76,41 @@ return token;
             return new SqlToken(Kind.SYMBOL, "", start);
         }
         int quote = sql.regionMatches(true, start, "U&\"", 0, 3) ? start + 2 : start;
-for (String opener : OPENERS) {
-if (sql.startsWith(opener, quote)) {
-Kind kind = switch (opener) {
-case "'", "$$" -> Kind.STRING;
-case "\"", "`" -> Kind.QUOTED_NAME;
-default -> Kind.COMMENT;
-};
-return new SqlToken(kind, sql.substring(start, closedAt(sql, quote, opener)), start);
-}
-}
-int first = sql.codePointAt(start);
-int end = start + Character.charCount(first);
-Kind kind = Kind.SYMBOL;
-if (first == '?' || first == '$') {
-kind = Kind.PARAMETER;
-while (isDigit(sql, end)) {
-end++;
-}
-} else if (isDigit(sql, first == '.' ? end : start)) {
-kind = Kind.NUMBER;
-end = SqlScanner.endOfNumber(sql, start);
-} else if (Character.isJavaIdentifierStart(first)) {
-kind = Kind.WORD;
-while (end < sql.length() && Character.isJavaIdentifierPart(sql.codePointAt(end))) {
-end += Character.charCount(sql.codePointAt(end));
-}
-}
-return new SqlToken(kind, sql.substring(start, end), start);
-}
+        for (String opener : OPENERS) {
+            if (sql.startsWith(opener, quote)) {
+                Kind kind = switch (opener) {
+                    case "'", "$$" -> Kind.STRING;
+                    case "\"", "`" -> Kind.QUOTED_NAME;
+                    default -> Kind.COMMENT;
+                };
+                return new SqlToken(kind, sql.substring(start, closedAt(sql, quote, opener)), start);
+            }
+        }
+        int first = sql.codePointAt(start);
+        int end = start + Character.charCount(first);
+        Kind kind = Kind.SYMBOL;
+        if (first == '?' || first == '$') {
+            kind = Kind.PARAMETER;
+            while (isDigit(sql, end)) {
+                end++;
+            }
+        } else if (isDigit(sql, first == '.' ? end : start)) {
+            kind = Kind.NUMBER;
+            end = SqlScanner.endOfNumber(sql, start);
+        } else if (Character.isJavaIdentifierStart(first)) {
+            kind = Kind.WORD;
+            while (end < sql.length() && Character.isJavaIdentifierPart(sql.codePointAt(end))) {
+                end += Character.charCount(sql.codePointAt(end));
+            }
+        }
+        return new SqlToken(kind, sql.substring(start, end), start);
+    }
 
-private static boolean isDigit(String sql, int at) {
-return at < sql.length() && sql.charAt(at) >= '0' && sql.charAt(at) <= '9';
-}
+    private static boolean isDigit(String sql, int at) {
+        return at < sql.length() && sql.charAt(at) >= '0' && sql.charAt(at) <= '9';
+    }
 
-private static int closedAt(String sql, int start, String opener) {
+    private static int closedAt(String sql, int start, String opener) {
         SqlScanner scanner = new SqlScanner();
         for (int i = start; i < sql.length(); i++) {
             boolean isClosed = scanner.accept(sql.charAt(i)) && i > start;
@@ -141,18 +144,18 @@ private static int closedAt(String sql, int start, String opener) {
     }
 
     /** Whether it is a name whose Unicode escapes {@link #unquoted} does not decode. */
-public boolean hasEscapes() {
-return kind == Kind.QUOTED_NAME && text.startsWith("&", 1) && Character.isLetter(text.charAt(0));
-}
+    public boolean hasEscapes() {
+        return kind == Kind.QUOTED_NAME && text.startsWith("&", 1) && Character.isLetter(text.charAt(0));
+    }
 
-/** Returns the text within single quotes, double quotes or backticks. The closing one may be missing. */
+    /** Returns the text within single quotes, double quotes or backticks. The closing one may be missing. */
     public String unquoted() {
         if (kind != Kind.QUOTED_NAME && !text.startsWith("'")) {
             return text;
         }
         String quoted = hasEscapes() ? text.substring(2) : text;
-String quote = quoted.substring(0, 1);
-String inner = quoted.substring(1, quoted.length() - (quoted.length() > 1 && quoted.endsWith(quote) ? 1 : 0));
-return inner.replace(quote + quote, quote);
+        String quote = quoted.substring(0, 1);
+        String inner = quoted.substring(1, quoted.length() - (quoted.length() > 1 && quoted.endsWith(quote) ? 1 : 0));
+        return inner.replace(quote + quote, quote);
     }
 }

@@ -2,7 +2,6 @@ package org.flotilladb.engine;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.h2.engine.Mode;
@@ -43,44 +42,45 @@ public final class SqlTokens {
 
     private SqlTokens() {}
 
-/** @param mode the SQL compatibility mode, in which the names may have other forms */
+    /** @param mode the SQL compatibility mode, in which the names may have other forms */
     public static List<Token> of(String sql, Mode mode) {
         // The scanner does not know that # begins a name, and would take $$ after it for a quote.
         String text = mode.supportPoundSymbolForColumnNames ? sql.replace('#', OTHER_LETTER) : sql;
         List<Token> tokens = new ArrayList<>();
-String plain = withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text);
-for (SqlToken each = SqlToken.code(plain, 0); !each.text().isEmpty(); each = SqlToken.code(plain, each.end())) {
-SqlToken token = each;
-if (token.hasEscapes()) {
-SqlToken word = SqlToken.code(plain, token.end());
-SqlToken escape = word.is("UESCAPE") ? SqlToken.code(plain, word.end()) : SqlToken.NONE;
-each = escape.kind() == SqlToken.Kind.STRING ? escape : token;
-tokens.add(new Token(Kind.QUOTED_NAME, upper(decoded(token, escape.unquoted())), token.start()));
-} else if (token.isName()) {
-Kind kind = token.kind() == SqlToken.Kind.WORD ? Kind.WORD : Kind.QUOTED_NAME;
-tokens.add(new Token(kind, upper(token.unquoted()), token.start()));
-} else if (token.kind() == SqlToken.Kind.PARAMETER || (token.kind() == SqlToken.Kind.SYMBOL && SYMBOLS.contains(token.text()))) {
-tokens.add(new Token(Kind.SYMBOL, token.text().substring(0, 1), token.start()));
-}
-}
-return tokens;
-}
+        String plain = withoutEscapes(mode.squareBracketQuotedNames ? withoutBrackets(text) : text);
+        for (SqlToken each = SqlToken.code(plain, 0); !each.text().isEmpty(); each = SqlToken.code(plain, each.end())) {
+            SqlToken token = each;
+            if (token.hasEscapes()) {
+                SqlToken word = SqlToken.code(plain, token.end());
+                SqlToken escape = word.is("UESCAPE") ? SqlToken.code(plain, word.end()) : SqlToken.NONE;
+                each = escape.kind() == SqlToken.Kind.STRING ? escape : token;
+                tokens.add(new Token(Kind.QUOTED_NAME, upper(decoded(token, escape.unquoted())), token.start()));
+            } else if (token.isName()) {
+                Kind kind = token.kind() == SqlToken.Kind.WORD ? Kind.WORD : Kind.QUOTED_NAME;
+                tokens.add(new Token(kind, upper(token.unquoted()), token.start()));
+            } else if (token.kind() == SqlToken.Kind.PARAMETER
+                    || (token.kind() == SqlToken.Kind.SYMBOL && SYMBOLS.contains(token.text()))) {
+                tokens.add(new Token(Kind.SYMBOL, token.text().substring(0, 1), token.start()));
+            }
+        }
+        return tokens;
+    }
 
-private static String upper(String text) {
-return StringUtils.toUpperEnglish(text);
-}
+    private static String upper(String text) {
+        return StringUtils.toUpperEnglish(text);
+    }
 
-/** @param escape empty for a backslash */
-private static String decoded(SqlToken name, String escape) {
-try {
-return StringUtils.decodeUnicodeStringSQL(name.unquoted(), escape.isEmpty() ? '\\' : escape.codePointAt(0));
-} catch (DbException e) {
-// H2 reports the same error when it parses the statement.
-return name.unquoted();
-}
-}
+    /** @param escape empty for a backslash */
+    private static String decoded(SqlToken name, String escape) {
+        try {
+            return StringUtils.decodeUnicodeStringSQL(name.unquoted(), escape.isEmpty() ? '\\' : escape.codePointAt(0));
+        } catch (DbException e) {
+            // H2 reports the same error when it parses the statement.
+            return name.unquoted();
+        }
+    }
 
-/** Splits tokens at the semicolons, and leaves out statements without tokens. */
+    /** Splits tokens at the semicolons, and leaves out statements without tokens. */
     public static List<List<Token>> statements(List<Token> tokens) {
         List<List<Token>> statements = new ArrayList<>();
         int start = 0;
@@ -161,5 +161,4 @@ return name.unquoted();
         }
         return new String(text);
     }
-
 }

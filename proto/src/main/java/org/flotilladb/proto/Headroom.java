@@ -1,16 +1,13 @@
 package org.flotilladb.proto;
 
-import org.objectweb.asm.Opcodes;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.ClassWriter;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.ref.SoftReference;
 import java.util.concurrent.locks.LockSupport;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
 
 /**
  * Tells whether a thread has the stack and the heap to change shared state. An error in the middle of such a change would leave it half
@@ -55,17 +52,23 @@ public final class Headroom {
      * that their frame would fit, also in compiled code. That takes nanoseconds, and a recursion of the same size microseconds.
      */
     private static byte[] probeClass(int stackBytes) {
-ClassWriter file = new ClassWriter(0);
-file.visit(Opcodes.V17, Opcodes.ACC_FINAL, Headroom.class.getName().replace('.', '/') + "Probe", null, "java/lang/Object", null);
-MethodVisitor code = file.visitMethod(Opcodes.ACC_STATIC, "length", "([I)I", null, null);
-code.visitVarInsn(Opcodes.ALOAD, 0);
-code.visitInsn(Opcodes.ARRAYLENGTH);
-code.visitInsn(Opcodes.IRETURN);
-code.visitMaxs(1, stackBytes / Long.BYTES);
-return file.toByteArray();
-}
+        ClassWriter file = new ClassWriter(0);
+        file.visit(
+                Opcodes.V17,
+                Opcodes.ACC_FINAL,
+                Headroom.class.getName().replace('.', '/') + "Probe",
+                null,
+                "java/lang/Object",
+                null);
+        MethodVisitor code = file.visitMethod(Opcodes.ACC_STATIC, "length", "([I)I", null, null);
+        code.visitVarInsn(Opcodes.ALOAD, 0);
+        code.visitInsn(Opcodes.ARRAYLENGTH);
+        code.visitInsn(Opcodes.IRETURN);
+        code.visitMaxs(1, stackBytes / Long.BYTES);
+        return file.toByteArray();
+    }
 
-/** Throws the StackOverflowError now that would otherwise occur within the work. */
+    /** Throws the StackOverflowError now that would otherwise occur within the work. */
     void requireStack() {
         try {
             int unused = (int) largeFrame.invokeExact(NO_VALUES);

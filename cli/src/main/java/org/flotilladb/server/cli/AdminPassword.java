@@ -4,8 +4,8 @@ import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.base.LocalFiles;
+import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.server.cli.common.UsageException;
 
 /**

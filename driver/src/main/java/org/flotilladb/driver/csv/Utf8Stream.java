@@ -1,16 +1,15 @@
 package org.flotilladb.driver.csv;
 
-import java.util.Arrays;
-import org.flotilladb.base.TextEncodings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.flotilladb.base.TextEncodings;
 
 /**
  * Converts a text file to UTF-8. Its first bytes determine the encoding; the default is UTF-8. Invalid bytes cause

@@ -1,16 +1,14 @@
 package org.flotilladb.driver.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.ResponseWait;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.h2.message.DbException;
@@ -133,7 +131,7 @@ public final class BlockingCalls {
         }
         if (cause instanceof ClientException client) {
             FailureKind kind = client.kind() == FailureKind.TOO_OLD ? FailureKind.CONFLICT : client.kind();
-if (client.contention() != null) {
+            if (client.contention() != null) {
                 return new KeySpaceException(kind, client.getMessage(), client)
                         .contendedFor(
                                 client.contention().key(), client.contention().otherTs());
@@ -144,9 +142,7 @@ if (client.contention() != null) {
         }
         if (cause instanceof StorageException storage) {
             return new KeySpaceException(
-                    storage.kind() == StorageException.Kind.FULL
-                            ? FailureKind.FULL
-                            : FailureKind.INTERNAL,
+                    storage.kind() == StorageException.Kind.FULL ? FailureKind.FULL : FailureKind.INTERNAL,
                     storage.getMessage(),
                     storage);
         }

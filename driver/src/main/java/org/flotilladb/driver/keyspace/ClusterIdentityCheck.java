@@ -1,11 +1,11 @@
 package org.flotilladb.driver.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
@@ -88,8 +88,7 @@ final class ClusterIdentityCheck {
         if (answered.get() == 0 && !rejections.isEmpty()) {
             String reason = rejections.peek();
             throw new KeySpaceException(
-                    FailureKind.NOT_AUTHENTICATED,
-                    Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".");
+                    FailureKind.NOT_AUTHENTICATED, Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".");
         }
     }
 

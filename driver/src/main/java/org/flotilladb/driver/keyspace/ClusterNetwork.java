@@ -1,9 +1,9 @@
 package org.flotilladb.driver.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.SQLInvalidAuthorizationSpecException;
 import java.util.List;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.netty.ClientHandshake;
 import org.flotilladb.proto.netty.ClientSecurity;

@@ -1,9 +1,9 @@
 package org.flotilladb.driver.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.KeySpaceException;

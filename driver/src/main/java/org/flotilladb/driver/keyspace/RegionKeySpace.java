@@ -1,6 +1,5 @@
 package org.flotilladb.driver.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -10,6 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -19,7 +20,6 @@ import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
@@ -245,9 +245,7 @@ public final class RegionKeySpace implements KeySpace {
     public KeySpaceException failure() {
         RuntimeException stopped = failure.get();
         // The kind CLOSED makes connection pools replace the connection. A new connection opens the Stores again.
-        return stopped == null
-                ? null
-                : new KeySpaceException(FailureKind.CLOSED, stopped.getMessage(), stopped);
+        return stopped == null ? null : new KeySpaceException(FailureKind.CLOSED, stopped.getMessage(), stopped);
     }
 
     @Override

@@ -9,10 +9,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.SqlCounters;
 import org.flotilladb.engine.SqlCounters.SqlEvent;
 import org.flotilladb.engine.SqlCounters.StatementKind;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.NodeStatusResponse;
 
 /** Each definition determines a metric for Prometheus, JMX and Micrometer, its rows in {@code FLOTILLA_STATUS()}, and its line in docs/reference.md. */

@@ -1,12 +1,12 @@
 package org.flotilladb.driver.session;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobKind;
@@ -71,9 +71,7 @@ final class RemoteJobs implements DatabaseJobs, JobInserts {
         } catch (SQLException e) {
             FailureKind cancelled = FailureKind.CANCELLED;
             throw new KeySpaceException(
-                    cancelled.sqlState().equals(e.getSQLState()) ? cancelled : FailureKind.REFUSED,
-                    e.getMessage(),
-                    e);
+                    cancelled.sqlState().equals(e.getSQLState()) ? cancelled : FailureKind.REFUSED, e.getMessage(), e);
         }
     }
 

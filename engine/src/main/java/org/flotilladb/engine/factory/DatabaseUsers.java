@@ -1,10 +1,10 @@
 package org.flotilladb.engine.factory;
 
-import org.flotilladb.base.FailureKind;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;

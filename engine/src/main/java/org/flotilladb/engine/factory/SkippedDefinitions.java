@@ -1,6 +1,5 @@
 package org.flotilladb.engine.factory;
 
-import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.h2.engine.DbObject;
 import org.h2.engine.MetaRecord;
 import org.h2.engine.SessionLocal;

@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;

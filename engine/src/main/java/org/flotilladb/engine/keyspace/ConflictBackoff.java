@@ -1,10 +1,10 @@
 package org.flotilladb.engine.keyspace;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
 
 /**
  * Exponentially growing pauses with jitter between the attempts of a transaction that had conflicts. They begin far below those of the

@@ -1,7 +1,7 @@
 package org.flotilladb.engine.keyspace;
 
-import org.flotilladb.base.RemoteReadReason;
 import java.util.List;
+import org.flotilladb.base.RemoteReadReason;
 
 /**
  * An ordered, transactional key space that all processes of a cluster share. Keys and values are byte strings; keys are

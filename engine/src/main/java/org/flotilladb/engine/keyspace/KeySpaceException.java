@@ -56,22 +56,21 @@ public final class KeySpaceException extends RuntimeException {
     }
 
     /** The error code of H2 that users receive; 0 if H2 has none. */
-public int errorCode() {
-return switch (kind) {
-case CONFLICT, TOO_OLD, LOCK_LOST, READ_AGAIN -> ErrorCode.DEADLOCK_1;
-case LOCK_TIMEOUT -> ErrorCode.LOCK_TIMEOUT_1;
-case UNAVAILABLE -> ErrorCode.CONNECTION_BROKEN_1;
-case FULL, INTERNAL -> ErrorCode.GENERAL_ERROR_1;
-case CLOSED -> ErrorCode.DATABASE_IS_CLOSED;
-case CANCELLED -> ErrorCode.STATEMENT_WAS_CANCELED;
-case NOT_AUTHENTICATED -> ErrorCode.WRONG_USER_OR_PASSWORD;
-case UNKNOWN_OUTCOME, TOO_LARGE, STALE_SCHEMA, UNCONFIRMED, REFUSED -> 0;
-};
-}
+    public int errorCode() {
+        return switch (kind) {
+            case CONFLICT, TOO_OLD, LOCK_LOST, READ_AGAIN -> ErrorCode.DEADLOCK_1;
+            case LOCK_TIMEOUT -> ErrorCode.LOCK_TIMEOUT_1;
+            case UNAVAILABLE -> ErrorCode.CONNECTION_BROKEN_1;
+            case FULL, INTERNAL -> ErrorCode.GENERAL_ERROR_1;
+            case CLOSED -> ErrorCode.DATABASE_IS_CLOSED;
+            case CANCELLED -> ErrorCode.STATEMENT_WAS_CANCELED;
+            case NOT_AUTHENTICATED -> ErrorCode.WRONG_USER_OR_PASSWORD;
+            case UNKNOWN_OUTCOME, TOO_LARGE, STALE_SCHEMA, UNCONFIRMED, REFUSED -> 0;
+        };
+    }
 
-/** Why the statement must read again; null for other kinds than READ_AGAIN. */
+    /** Why the statement must read again; null for other kinds than READ_AGAIN. */
     public RemoteReadReason reason() {
         return reason;
     }
-
 }

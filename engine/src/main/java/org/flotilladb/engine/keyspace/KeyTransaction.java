@@ -1,9 +1,9 @@
 package org.flotilladb.engine.keyspace;
 
-import org.flotilladb.base.RemoteReadReason;
-import org.flotilladb.base.RowProgram;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.RowProgram;
 
 /**
  * A transaction on the key space. Its reads return the versions at a timestamp, merged with its own buffered writes.

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.keyspace;
 
 import org.flotilladb.base.FailureKind;
+
 /**
  * The properties of a transaction.
  *

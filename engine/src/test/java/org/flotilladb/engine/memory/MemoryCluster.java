@@ -1,6 +1,5 @@
 package org.flotilladb.engine.memory;
 
-import org.flotilladb.base.FailureKind;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 

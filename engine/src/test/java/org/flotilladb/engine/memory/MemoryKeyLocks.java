@@ -1,9 +1,9 @@
 package org.flotilladb.engine.memory;
 
-import org.flotilladb.base.FailureKind;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Exclusive locks on keys, with waits, timeouts and immediate deadlock detection. Thread-safe. */
@@ -41,8 +41,7 @@ final class MemoryKeyLocks {
             if (leftMs <= 0) {
                 timeouts++;
                 throw new KeySpaceException(
-                        FailureKind.LOCK_TIMEOUT,
-                        "a row is locked by another transaction for " + waitMs + " ms");
+                        FailureKind.LOCK_TIMEOUT, "a row is locked by another transaction for " + waitMs + " ms");
             }
             waitsFor.put(transaction, owner);
             longestWaitMs = Math.max(longestWaitMs, waitMs);
@@ -50,8 +49,7 @@ final class MemoryKeyLocks {
                 wait(leftMs);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new KeySpaceException(
-                        FailureKind.LOCK_TIMEOUT, "interrupted while waiting for a lock", e);
+                throw new KeySpaceException(FailureKind.LOCK_TIMEOUT, "interrupted while waiting for a lock", e);
             } finally {
                 waitsFor.remove(transaction);
             }

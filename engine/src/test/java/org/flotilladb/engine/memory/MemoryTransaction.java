@@ -1,6 +1,5 @@
 package org.flotilladb.engine.memory;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -10,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -263,7 +263,8 @@ final class MemoryTransaction implements KeyTransaction {
     public void insert(byte[] key, byte[] value) {
         Write before = writes == null ? null : writes.get(key);
         if (before != null && before.value != null) {
-            throw new KeySpaceException(FailureKind.INTERNAL, "insert of a key that the transaction itself has written");
+            throw new KeySpaceException(
+                    FailureKind.INTERNAL, "insert of a key that the transaction itself has written");
         }
         // After a deletion in this transaction, the insert replaces the old row and is validated like the deletion.
         write(key, value, before == null || before.mustNotExist);
@@ -464,7 +465,8 @@ final class MemoryTransaction implements KeyTransaction {
             shared.forEach((key, readTime) -> {
                 Version newest = keySpace.cluster.data.get(key);
                 if (newest != null && newest.time > readTime) {
-                    throw new KeySpaceException(FailureKind.CONFLICT, "a referenced key was written by another transaction");
+                    throw new KeySpaceException(
+                            FailureKind.CONFLICT, "a referenced key was written by another transaction");
                 }
             });
         }

@@ -1,9 +1,9 @@
 package org.flotilladb.region.client;
 
-import org.flotilladb.base.FailureKind;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.RegionRequest;

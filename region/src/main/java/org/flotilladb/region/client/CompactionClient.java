@@ -1,8 +1,8 @@
 package org.flotilladb.region.client;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CompactStoreRequest;
 import org.flotilladb.proto.CompactStoreResponse;

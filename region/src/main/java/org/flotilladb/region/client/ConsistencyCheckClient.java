@@ -1,7 +1,7 @@
 package org.flotilladb.region.client;
 
-import org.flotilladb.base.FailureKind;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.CheckRegionRequest;
 import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.FindRegionRequest;

@@ -2,6 +2,7 @@ package org.flotilladb.region.client;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.lock.DeferredCommit;
 import org.flotilladb.region.client.read.PushdownPage;
@@ -11,7 +12,6 @@ import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
 
 /**
@@ -125,32 +125,31 @@ public final class NewestReadStatement implements ReadView {
     }
 
     @Override
-public long tryTimestamp() {
-return Transaction.NEWEST;
-}
-
-@Override
-public CompletableFuture<String> describe(byte[] key) {
-        NewestRows now = rows;
-        return CompletableFuture.completedFuture(now == null ? "the newest versions, by the nearest replica" : now.describe(key));
+    public long tryTimestamp() {
+        return Transaction.NEWEST;
     }
 
     @Override
-public
-    Read tryGet(byte[] key) {
+    public CompletableFuture<String> describe(byte[] key) {
+        NewestRows now = rows;
+        return CompletableFuture.completedFuture(
+                now == null ? "the newest versions, by the nearest replica" : now.describe(key));
+    }
+
+    @Override
+    public Read tryGet(byte[] key) {
         NewestRows now = rows;
         return now == null ? Read.NOT_SERVED : now.get(key);
     }
 
     @Override
-public
-    Read tryPeek(byte[] key) {
+    public Read tryPeek(byte[] key) {
         NewestRows now = rows;
         return now == null ? Read.NOT_SERVED : now.peek(key);
     }
 
     @Override
-public void prefetch(List<byte[]> keys) {
+    public void prefetch(List<byte[]> keys) {
         NewestRows now = rows;
         if (now != null && keys.size() >= MIN_PREFETCHED) {
             now.prefetch(keys);
@@ -158,21 +157,20 @@ public void prefetch(List<byte[]> keys) {
     }
 
     @Override
-public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
+    public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         NewestRows now = rows;
         return now == null ? Page.NOT_SERVED : now.scan(start, end, reverse, limit, maxBytes);
     }
 
     @Override
-public
-    CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
+    public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         RemoteNewestReader remoteReader = remote;
         deferred().sendIfLocked(keys);
         return remoteReader == null ? notServed() : remoteReader.getAll(keys);
     }
 
     @Override
-public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
+    public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         RemoteNewestReader remoteReader = remote();
         return remoteReader == null || reverse
                 ? notServed()
@@ -195,6 +193,7 @@ public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, i
 
     private <T> CompletableFuture<T> notServed() {
         NewestRows now = rows;
-        return CompletableFuture.failedFuture(new ClientException(now == null ? RemoteReadReason.NO_NODE : now.obstacle()));
+        return CompletableFuture.failedFuture(
+                new ClientException(now == null ? RemoteReadReason.NO_NODE : now.obstacle()));
     }
 }

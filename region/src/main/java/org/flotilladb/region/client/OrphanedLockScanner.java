@@ -1,11 +1,11 @@
 package org.flotilladb.region.client;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.ListLocksResponse;

@@ -3,10 +3,8 @@ package org.flotilladb.region.client;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.flotilladb.proto.Fence;
@@ -21,7 +19,6 @@ import org.flotilladb.region.client.commit.TransactionCommitter;
 import org.flotilladb.region.client.guard.LockGuards;
 import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.PushdownPage;
-import org.flotilladb.region.client.read.TimestampReader;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.SpareTimestamps.Spare;
 import org.flotilladb.region.runtime.LateTimestamps;
@@ -84,8 +81,6 @@ public final class Transaction {
 
     /** The position in the buffer at which that statement has begun. */
     private long lateMark;
-
-    
 
     Transaction(TransactionClient client, IsolationLevel isolation) {
         this.client = client;
@@ -213,7 +208,7 @@ public final class Transaction {
     public void beginStatement() {
         newest.end();
         locks.cancelWait();
-atTimestamp.statementBegins();
+        atTimestamp.statementBegins();
         synchronized (this) {
             dropUnconfirmed();
             if (readCommitted) {
@@ -316,9 +311,9 @@ atTimestamp.statementBegins();
      */
     public CompletableFuture<String> describeReads(byte[] key) {
         return view().describe(key);
-}
+    }
 
-synchronized long currentReadTs() {
+    synchronized long currentReadTs() {
         return readTs;
     }
 
@@ -420,15 +415,15 @@ synchronized long currentReadTs() {
 
     // ---- reads -----------------------------------------------------------------------------------------------------
 
-/** How the current statement reads. */
-private ReadView view() {
-return viewAt(newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : 0);
-}
+    /** How the current statement reads. */
+    private ReadView view() {
+        return viewAt(newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : 0);
+    }
 
-/** How a scan reads that has begun with this timestamp. */
-private ReadView viewAt(long ts) {
-return ts == NEWEST ? newest : ts == LateTimestamps.PENDING ? new EarlyView(this, atTimestamp) : atTimestamp;
-}
+    /** How a scan reads that has begun with this timestamp. */
+    private ReadView viewAt(long ts) {
+        return ts == NEWEST ? newest : ts == LateTimestamps.PENDING ? new EarlyView(this, atTimestamp) : atTimestamp;
+    }
 
     /** The value of a key including buffered writes, or null. Complete on return if this process has the value. */
     public CompletableFuture<byte[]> get(byte[] key) {
@@ -438,11 +433,11 @@ return ts == NEWEST ? newest : ts == LateTimestamps.PENDING ? new EarlyView(this
         }
         addReadKey(key);
         ReadView view = view();
-Read local = view.tryGet(key);
-return local != Read.NOT_SERVED ? CompletableFuture.completedFuture(local.value()) : view.get(key);
-}
+        Read local = view.tryGet(key);
+        return local != Read.NOT_SERVED ? CompletableFuture.completedFuture(local.value()) : view.get(key);
+    }
 
-/** The values of many keys including buffered writes, in the order of the keys; null for a key without a value. */
+    /** The values of many keys including buffered writes, in the order of the keys; null for a key without a value. */
     public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
         keys.forEach(this::addReadKey);
         return getAll(keys, true, false);
@@ -463,13 +458,13 @@ return local != Read.NOT_SERVED ? CompletableFuture.completedFuture(local.value(
     /** Keeps a result of {@link #getAllCommitted} for the further reads of this statement. */
     public void remember(byte[] key, byte[] value) {
         atTimestamp.remember(key, value);
-}
+    }
 
-private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
+    private CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, boolean merged, boolean peeks) {
         List<byte[]> values = Arrays.asList(new byte[keys.size()][]);
         List<Integer> missing = new ArrayList<>();
         ReadView view = view();
-view.prefetch(keys);
+        view.prefetch(keys);
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i);
             WriteBuffer.Change own = merged ? buffer().get(key) : null;
@@ -512,11 +507,13 @@ view.prefetch(keys);
      */
     public CompletableFuture<Page> scan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         ReadView view = viewAt(ts);
-Page local = view.tryScan(start, end, reverse, limit, maxBytes, ts);
-return local != Page.NOT_SERVED ? CompletableFuture.completedFuture(local) : view.scan(start, end, reverse, limit, maxBytes, ts);
-}
+        Page local = view.tryScan(start, end, reverse, limit, maxBytes, ts);
+        return local != Page.NOT_SERVED
+                ? CompletableFuture.completedFuture(local)
+                : view.scan(start, end, reverse, limit, maxBytes, ts);
+    }
 
-/** Completes with null if the caller must read at the timestamp. */
+    /** Completes with null if the caller must read at the timestamp. */
     CompletableFuture<PushdownPage> scanEarly(byte[] start, byte[] end, int limit, RowReferences references) {
         LateStatement statement = late;
         return statement == null
@@ -532,9 +529,9 @@ return local != Page.NOT_SERVED ? CompletableFuture.completedFuture(local) : vie
     /** As {@link #scan(byte[], byte[], boolean, int, int, long)} on the caller's thread, or {@link Page#NOT_SERVED}. */
     public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long ts) {
         return viewAt(ts).tryScan(start, end, reverse, limit, maxBytes, ts);
-}
+    }
 
-// ---- writes ----------------------------------------------------------------------------------------------------
+    // ---- writes ----------------------------------------------------------------------------------------------------
 
     /**
      * The timestamp above which a version from another transaction conflicts with a write of this statement; 0 for the

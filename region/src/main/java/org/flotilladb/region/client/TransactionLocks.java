@@ -1,6 +1,5 @@
 package org.flotilladb.region.client;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -11,6 +10,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockGrant;

@@ -325,8 +325,8 @@ public final class RaftGroup {
      */
     public boolean collect(LogBatch batch, BiConsumer<RaftGroup, Message> send) {
         assert ready == null : this + " has not finished its last round";
-ready = node.ready();
-assert ready.snapshot() == null || waiting.isEmpty() : this + " installs a snapshot over waiting entries";
+        ready = node.ready();
+        assert ready.snapshot() == null || waiting.isEmpty() : this + " installs a snapshot over waiting entries";
         for (Message message : ready.messagesBeforePersist()) {
             if (message.type() == MessageType.STORAGE_APPEND) {
                 afterSync = message.responses();
@@ -423,8 +423,8 @@ assert ready.snapshot() == null || waiting.isEmpty() : this + " installs a snaps
         while (!waiting.isEmpty() && machine.mayApply(waiting.peek())) {
             Entry entry = waiting.poll();
             assert entry.index() == applied + 1 : this + " applies " + entry.index() + " after " + applied;
-assert entry.index() <= node.commitIndex() : this + " applies an entry that is not committed";
-appliedNow.add(entry);
+            assert entry.index() <= node.commitIndex() : this + " applies an entry that is not committed";
+            appliedNow.add(entry);
             applied = entry.index();
             if (entry.type() == EntryType.NORMAL) {
                 machine.apply(entry, effects.batch());
@@ -468,7 +468,7 @@ appliedNow.add(entry);
         ready = null;
         if (done.snapshot() != null) {
             assert done.snapshot().index() >= applied : this + " goes back by a snapshot";
-applied = done.snapshot().index();
+            applied = done.snapshot().index();
             members = done.snapshot().confState();
         }
         if (!changes.isEmpty()) {
@@ -598,7 +598,7 @@ applied = done.snapshot().index();
         long upTo = Math.min(allowedTruncation, durableIndex);
         if (upTo >= storage.firstIndex()) {
             assert upTo <= applied : this + " truncates entries that it has not applied";
-storage.truncate(upTo, batch);
+            storage.truncate(upTo, batch);
         }
     }
 

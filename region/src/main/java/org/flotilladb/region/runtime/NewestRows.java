@@ -1,8 +1,8 @@
 package org.flotilladb.region.runtime;
 
-import org.flotilladb.base.RemoteReadReason;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 

@@ -115,7 +115,7 @@ final class LogSyncer {
             return;
         }
         assert synced < written && requested <= synced : "an fsync is ahead of the writes";
-long batch = written;
+        long batch = written;
         requested = batch;
         syncTicks = 0;
         Runnable sync = () -> syncOutsideLoop(batch);

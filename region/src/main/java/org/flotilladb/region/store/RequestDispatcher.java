@@ -1,8 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.region.store.common.StoreResources;
-import org.flotilladb.region.store.common.StoreCounter;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -14,23 +11,18 @@ import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
-import org.flotilladb.proto.TimestampRequest;
 import org.flotilladb.raft.RaftInvariantException;
-import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.StorageException;
-import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.cluster.TimestampLimit;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
-import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.host.PlacementHost;
 import org.flotilladb.region.store.host.ReplicaRegistry;
 import org.flotilladb.region.store.maintenance.SpaceReclaimer;
-import org.flotilladb.region.store.read.LocalReader;
-import org.flotilladb.region.store.read.NewestRequests;
-import org.flotilladb.region.store.read.TimestampRequests;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.txn.PendingCommand;
 import org.slf4j.Logger;
@@ -50,8 +42,8 @@ final class RequestDispatcher {
     private final Clock clock;
     private final ReplicaRegistry regions;
     private final DirectRequests direct;
-private final PlacementHost placement;
-    
+    private final PlacementHost placement;
+
     private final TimestampLimit limit;
     private final StoreCounters counters;
     private final SpaceReclaimer space;
@@ -60,21 +52,30 @@ private final PlacementHost placement;
     /**
      * @param whyStopped returns null while the Store runs
      */
-    RequestDispatcher(StoreResources resources, EventLoop loop, RoundProcessor rounds, ReplicaRegistry regions, DirectRequests direct, PlacementHost placement, TimestampLimit limit, SpaceReclaimer space, Supplier<String> whyStopped) {
-this.maxQueued = resources.settings().maxQueued();
-this.clock = resources.clock();
-this.counters = resources.counters();
-this.loop = loop;
-this.rounds = rounds;
-this.regions = regions;
-this.direct = direct;
-this.placement = placement;
-this.limit = limit;
-this.space = space;
-this.whyStopped = whyStopped;
-}
+    RequestDispatcher(
+            StoreResources resources,
+            EventLoop loop,
+            RoundProcessor rounds,
+            ReplicaRegistry regions,
+            DirectRequests direct,
+            PlacementHost placement,
+            TimestampLimit limit,
+            SpaceReclaimer space,
+            Supplier<String> whyStopped) {
+        this.maxQueued = resources.settings().maxQueued();
+        this.clock = resources.clock();
+        this.counters = resources.counters();
+        this.loop = loop;
+        this.rounds = rounds;
+        this.regions = regions;
+        this.direct = direct;
+        this.placement = placement;
+        this.limit = limit;
+        this.space = space;
+        this.whyStopped = whyStopped;
+    }
 
-/** @param isConnected whether the connection of the sender is still open */
+    /** @param isConnected whether the connection of the sender is still open */
     void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
         counters.count(StoreCounter.REQUESTS);
         switch (request.getBodyCase()) {
@@ -114,10 +115,10 @@ this.whyStopped = whyStopped;
             return;
         }
         if (direct.handle(request, answer, this)) {
-return;
-}
-long arrivedNs = clock.nanoTime();
-loop.submit(() -> {
+            return;
+        }
+        long arrivedNs = clock.nanoTime();
+        loop.submit(() -> {
             String stoppedNow = whyStopped.get();
             if (stoppedNow != null) {
                 answer.accept(RegionErrors.stopped(regionId, stoppedNow));

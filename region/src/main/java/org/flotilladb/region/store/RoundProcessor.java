@@ -1,6 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -9,6 +8,7 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.host.HostedGroups;
 import org.flotilladb.region.store.host.RaftOutbox;
@@ -141,7 +141,7 @@ final class RoundProcessor {
             return;
         }
         assert released < syncer.synced() : "a durable batch has become unsynced";
-released = syncer.synced();
+        released = syncer.synced();
         for (Iterator<RaftGroup> groups = unsynced.values().iterator(); groups.hasNext(); ) {
             RaftGroup group = groups.next();
             HostedPeer peer = hosted.get(group.groupId());

@@ -1,8 +1,8 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.RaftBatch;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +29,7 @@ final class SenderCheck {
             return true;
         }
         counters.count(StoreCounter.MESSAGES_IN_ANOTHER_NAME);
-long soFar = counters.get(StoreCounter.MESSAGES_IN_ANOTHER_NAME);
+        long soFar = counters.get(StoreCounter.MESSAGES_IN_ANOTHER_NAME);
         if (Long.bitCount(soFar) == 1) {
             // Logs powers of two only, so that many such messages do not fill the log.
             LOG.warn(

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,6 +39,7 @@ import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreRole;
@@ -61,8 +61,6 @@ import org.flotilladb.region.store.maintenance.SplitChecker;
 import org.flotilladb.region.store.maintenance.StaleLockResolver;
 import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
-import org.flotilladb.region.store.read.NewestRequests;
-import org.flotilladb.region.store.read.TimestampRequests;
 import org.flotilladb.region.store.replica.HostedPeer;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;
@@ -203,8 +201,9 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
         DirectRequests direct = new DirectRequests(settings, reader, forOthers, byKey, placement, cluster, loop);
-requests = new RequestDispatcher(resources, loop, rounds, regions, direct, placement, cluster.timestamps(), space, stop::reason);
-inbound = new InboundMessages(resources, loop, cluster, regions, groups, setBacks, rounds, stop::isRunning);
+        requests = new RequestDispatcher(
+                resources, loop, rounds, regions, direct, placement, cluster.timestamps(), space, stop::reason);
+        inbound = new InboundMessages(resources, loop, cluster, regions, groups, setBacks, rounds, stop::isRunning);
         stop.onFailure(List.of(
                 watch::close,
                 () -> regions.close(stop.reason()),

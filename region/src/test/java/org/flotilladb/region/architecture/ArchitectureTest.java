@@ -101,7 +101,10 @@ class ArchitectureTest {
                 ROOT + from,
                 "java..",
                 "com.google.protobuf..",
-                "org.slf4j..", "org.jspecify..", "org.flotilladb.base", "org.flotilladb.proto..",
+                "org.slf4j..",
+                "org.jspecify..",
+                "org.flotilladb.base",
+                "org.flotilladb.proto..",
                 "org.flotilladb.raft.."));
         Arrays.stream(to).forEach(each -> allowed.add(ROOT + each));
         if (ROCKSDB.equals(ROOT + from)) {

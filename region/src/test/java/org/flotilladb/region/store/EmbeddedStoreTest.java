@@ -1,7 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.base.FailureKind;
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,6 +19,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.GroupMessage;
@@ -45,6 +44,7 @@ import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.mvcc.TimestampFormat;
 import org.junit.jupiter.api.Test;
@@ -121,8 +121,7 @@ class EmbeddedStoreTest {
             one.commit().join();
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> two.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
             assertEquals("one", text(db.client.begin(false).get(bytes("k")).join()));
         }
     }
@@ -182,9 +181,7 @@ class EmbeddedStoreTest {
             Transaction four = db.client.begin(true);
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> four.lock(bytes("k"), 1).join());
-            assertEquals(
-                    FailureKind.LOCK_TIMEOUT,
-                    ClientException.of(failure).kind());
+            assertEquals(FailureKind.LOCK_TIMEOUT, ClientException.of(failure).kind());
             three.rollback();
             assertArrayEquals(bytes("3"), four.lock(bytes("k"), 1000).join());
             four.rollback();
@@ -203,8 +200,7 @@ class EmbeddedStoreTest {
             CompletionException failure = assertThrows(
                     CompletionException.class,
                     () -> two.lock(bytes("a"), 60_000).join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
             two.rollback();
             waiting.join();
             one.rollback();
@@ -224,8 +220,7 @@ class EmbeddedStoreTest {
             two.insert(bytes("k"), bytes("2"));
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> two.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -248,8 +243,7 @@ class EmbeddedStoreTest {
             writer.delete(bytes("parent"));
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> writer.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.base.FailureKind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.PushdownReads;
 import org.flotilladb.region.client.Transaction;
@@ -18,7 +19,6 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.client.read.PushdownPage;
-import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.runtime.system.SystemClock;

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store;
 
-import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -10,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.junit.jupiter.api.Test;
@@ -36,9 +36,7 @@ class SchemaFenceTest {
                 db.client.raiseFence(bytes("t/"), 0).join();
                 CompletionException failure = assertThrows(
                         CompletionException.class, () -> late.commit().join());
-                assertEquals(
-                        FailureKind.CONFLICT,
-                        ClientException.of(failure).kind());
+                assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
                 other.commit().join();
                 planned(db, "t/", row).commit().join();
             }
@@ -73,8 +71,7 @@ class SchemaFenceTest {
             db.client.split(bytes("t/m")).join();
             CompletionException failure =
                     assertThrows(CompletionException.class, () -> late.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
             undone.commit().join();
         }
     }
@@ -93,8 +90,7 @@ class SchemaFenceTest {
             locker.put(bytes("u"), bytes("2"));
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> locker.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -111,8 +107,7 @@ class SchemaFenceTest {
             other.commit().join();
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> fenced.commit().join());
-            assertEquals(
-                    FailureKind.CONFLICT, ClientException.of(failure).kind());
+            assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
         }
     }
 
@@ -142,9 +137,7 @@ class SchemaFenceTest {
             assertNull(db.client.raiseFenceUnlessLocked(bytes("t/"), 0).join());
             CompletionException failure = assertThrows(
                     CompletionException.class, () -> late.lock(bytes("t/x"), 0).join());
-            assertEquals(
-                    FailureKind.STALE_SCHEMA,
-                    ClientException.of(failure).kind());
+            assertEquals(FailureKind.STALE_SCHEMA, ClientException.of(failure).kind());
         }
     }
 }

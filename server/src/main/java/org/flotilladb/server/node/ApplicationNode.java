@@ -1,8 +1,6 @@
 package org.flotilladb.server.node;
 
 import java.nio.file.Path;
-import org.flotilladb.driver.UrlSetting;
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,8 +9,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.EmbeddedNode;
 import org.flotilladb.driver.NodeConfig;
+import org.flotilladb.driver.UrlSetting;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.region.client.TransactionClient;
@@ -46,24 +46,32 @@ final class ApplicationNode implements EmbeddedNode {
 
     private ApplicationNode(NodeConfig config) {
         this.config = config;
-String certificates = config.text(UrlSetting.CERTS);
+        String certificates = config.text(UrlSetting.CERTS);
         NodeOptions options = NodeOptions.of(config.directory(), config.listen())
                 .withAdvertise(config.advertise())
                 .withPeers(config.list(UrlSetting.PEERS))
                 .withJoin(config.list(UrlSetting.JOIN))
-                .withDiscovery(new DiscoverySettings(config.list(UrlSetting.DISCOVER), config.number(UrlSetting.EXPECT), config.number(UrlSetting.START_TIMEOUT_MS)))
+                .withDiscovery(new DiscoverySettings(
+                        config.list(UrlSetting.DISCOVER),
+                        config.number(UrlSetting.EXPECT),
+                        config.number(UrlSetting.START_TIMEOUT_MS)))
                 .withEphemeral(config.flag(UrlSetting.EPHEMERAL))
                 .withHttp(config.text(UrlSetting.HTTP))
                 .withConsole(config.flag(UrlSetting.CONSOLE))
-                .withSessions(config.flag(UrlSetting.SERVE_SESSIONS) ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
+                .withSessions(
+                        config.flag(UrlSetting.SERVE_SESSIONS) ? SessionLimits.DEFAULT : SessionLimits.NO_SESSIONS)
                 .withLostReplaced(config.flag(UrlSetting.REPLACE_LOST))
                 .withRole(config.flag(UrlSetting.WITNESS) ? StoreRole.WITNESS : StoreRole.APPLICATION)
                 .withLabels(NodeLabels.parse(config.text(UrlSetting.LABEL)))
                 .withJoinTimeoutMs(config.number(UrlSetting.START_TIMEOUT_MS))
                 .withSecurity(NodeSecurity.of(
-                        certificates.isEmpty() ? null : Path.of(certificates), config.flag(UrlSetting.INSECURE), System.getenv("FLOTILLA_ADMIN_PASSWORD")));
-        NodeLimits limits =
-                NodeLimits.ofApplication(config.number(UrlSetting.MAX_MEMORY_BYTES), config.number(UrlSetting.MAX_DISK_BYTES), config.number(UrlSetting.NETWORK_THREADS));
+                        certificates.isEmpty() ? null : Path.of(certificates),
+                        config.flag(UrlSetting.INSECURE),
+                        System.getenv("FLOTILLA_ADMIN_PASSWORD")));
+        NodeLimits limits = NodeLimits.ofApplication(
+                config.number(UrlSetting.MAX_MEMORY_BYTES),
+                config.number(UrlSetting.MAX_DISK_BYTES),
+                config.number(UrlSetting.NETWORK_THREADS));
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));
         clients = new InProcessClients(node, node.options().advertise());
         failure.whenComplete((never, cause) -> stopFailed());
@@ -170,8 +178,7 @@ String certificates = config.text(UrlSetting.CERTS);
         return cause == null
                 ? null
                 : new ClientException(
-                        FailureKind.CLOSED,
-                        cause + " This connection is closed; a new one starts the node again.");
+                        FailureKind.CLOSED, cause + " This connection is closed; a new one starts the node again.");
     }
 
     @Override

@@ -10,7 +10,6 @@ import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.driver.NodeConfig;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.proto.PlacementSettings;
-import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.StorageException;

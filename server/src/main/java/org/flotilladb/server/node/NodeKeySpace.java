@@ -1,8 +1,8 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 

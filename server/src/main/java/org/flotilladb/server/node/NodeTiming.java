@@ -23,6 +23,6 @@ public record NodeTiming(GroupSettings groups, long majorityCheckMs, long foundi
             250,
             250);
 
-/** What all nodes of this process use by default. Tests select {@link #FAST} with {@code -Dflotilla.fastTimers=true}. */
-public static final NodeTiming OF_PROCESS = Boolean.getBoolean("flotilla.fastTimers") ? FAST : DEFAULT;
+    /** What all nodes of this process use by default. Tests select {@link #FAST} with {@code -Dflotilla.fastTimers=true}. */
+    public static final NodeTiming OF_PROCESS = Boolean.getBoolean("flotilla.fastTimers") ? FAST : DEFAULT;
 }

@@ -1,14 +1,13 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.region.store.common.StoreCounter;
-import org.flotilladb.region.store.common.StoreCounters;
-import org.flotilladb.base.JitCompilers;
-import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
+import org.flotilladb.base.JitCompilers;
 import org.flotilladb.driver.jdbc.DriverVersion;
 import org.flotilladb.driver.metrics.FlotillaMetric;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.common.StoreCounter;
+import org.flotilladb.region.store.common.StoreCounters;
 
 /** Builds the status of a node and its process. */
 public final class ProcessStatus {
@@ -17,7 +16,7 @@ public final class ProcessStatus {
     public static NodeStatusResponse of(Store store) {
         long[] regions = store.regionsAndLeaders();
         StoreCounters counters = store.counters();
-long cpuMs = 0;
+        long cpuMs = 0;
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             cpuMs = system.getProcessCpuTime() / 1_000_000L;
         }
@@ -58,5 +57,4 @@ long cpuMs = 0;
                 .setPlacementSilentMs(store.placementSilentMs())
                 .build();
     }
-
 }

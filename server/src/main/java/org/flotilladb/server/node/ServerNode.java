@@ -1,6 +1,5 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.engine.factory.RowPrograms;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -21,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.flotilladb.driver.metrics.MetricSource;
 import org.flotilladb.driver.metrics.MetricSources;
+import org.flotilladb.engine.factory.RowPrograms;
 import org.flotilladb.proto.AccessRights;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;

@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.base.LocalFiles;
+import org.flotilladb.driver.EmbeddedNodeProvider;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.rocksdb.DataDirectory;
 

@@ -1,6 +1,5 @@
 package org.flotilladb.server.node;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -27,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.Handshake;
@@ -38,8 +38,8 @@ import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.server.node.join.NodeStartException;
-import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -300,7 +300,8 @@ class ServerNodeTest {
                     sent++;
                     LockSupport.parkNanos(20_000_000);
                 }
-                assertTrue(node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) <= sent, "its own name is its own");
+                assertTrue(
+                        node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) <= sent, "its own name is its own");
             }
         }
     }

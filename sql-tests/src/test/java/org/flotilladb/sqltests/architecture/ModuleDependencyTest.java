@@ -1,10 +1,8 @@
 package org.flotilladb.sqltests.architecture;
 
-import org.flotilladb.engine.SqlToken;
 import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
-import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.nio.file.Files;
@@ -28,6 +26,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.SqlToken;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -61,7 +60,7 @@ class ModuleDependencyTest {
     private static final String FLYWAY = "org.flywaydb..";
     private static final String LIQUIBASE = "liquibase..";
     private static final String ASM = "org.objectweb.asm";
-private static final String SLF4J = "org.slf4j..";
+    private static final String SLF4J = "org.slf4j..";
     private static final String PROTOBUF = "com.google.protobuf..";
 
     @ParameterizedTest
@@ -112,19 +111,27 @@ private static final String SLF4J = "org.slf4j..";
     }
 
     @Test
-void onlyThePackageH2OpensPrivateMembers() {
-noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.internal.h2"))).should()
-.callMethodWhere(JavaCall.Predicates.target(HasName.Predicates.name("setAccessible"))).check(ALL);
-}
+    void onlyThePackageH2OpensPrivateMembers() {
+        noClasses()
+                .that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.internal.h2")))
+                .should()
+                .callMethodWhere(JavaCall.Predicates.target(HasName.Predicates.name("setAccessible")))
+                .check(ALL);
+    }
 
-@Test
+    @Test
     void shellAndBenchmarkUsePlainJdbc() {
         noClasses()
-                .that(resideInAnyPackage("org.flotilladb.server.cli.shell..", "org.flotilladb.server.cli.demo..", "org.flotilladb.tools.bench..", "org.flotilladb.tools.workload.."))
+                .that(resideInAnyPackage(
+                        "org.flotilladb.server.cli.shell..",
+                        "org.flotilladb.server.cli.demo..",
+                        "org.flotilladb.tools.bench..",
+                        "org.flotilladb.tools.workload.."))
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(REGION, PROTO, ENGINE, "org.flotilladb.driver..")
                         // Only text utilities, without H2 and without a database.
-.and(DescribedPredicate.not(JavaClass.Predicates.belongToAnyOf(SqlScanner.class, SqlToken.class))))
+                        .and(DescribedPredicate.not(
+                                JavaClass.Predicates.belongToAnyOf(SqlScanner.class, SqlToken.class))))
                 .check(ALL);
     }
 
@@ -192,7 +199,10 @@ noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.
         Map<String, String> driver = handedOnByAll("driver");
         assertTrue(driver.containsKey("h2") && driver.containsKey("flotilla-raft"), driver.toString());
         assertEquals(
-                List.of("asm", "flotilla-base", "flotilla-engine",
+                List.of(
+                        "asm",
+                        "flotilla-base",
+                        "flotilla-engine",
                         "flotilla-proto",
                         "flotilla-raft",
                         "flotilla-region",
@@ -212,7 +222,10 @@ noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.
     }
 
     @Test
-    void historyCheckersUseOnlyTheJdk() { classes() .that(resideInAPackage("org.flotilladb.tools.history..").and(DescribedPredicate.not(resideInAPackage("..history.file"))))
+    void historyCheckersUseOnlyTheJdk() {
+        classes()
+                .that(resideInAPackage("org.flotilladb.tools.history..")
+                        .and(DescribedPredicate.not(resideInAPackage("..history.file"))))
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage("org.flotilladb.tools.history..", "java..", ""))
                 .check(ALL);
@@ -250,7 +263,10 @@ noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.
                 "tools",
                 "engine",
                 "driver",
-                "server", "integrations/console", "cli", "packaging/bundle",
+                "server",
+                "integrations/console",
+                "cli",
+                "packaging/bundle",
                 "integrations/junit",
                 "integrations/testcontainers",
                 "sql-tests")) {
@@ -279,7 +295,18 @@ noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.
                 new Module("proto", List.of(PROTO), List.of(PROTOBUF, "io.netty..", ASM, SLF4J)),
                 new Module("base", List.of(BASE), List.of()),
                 new Module("region", List.of(REGION), List.of(BASE, RAFT, PROTO, PROTOBUF, "org.rocksdb..", SLF4J)),
-                new Module("tools", List.of(TOOLS), List.of(BASE, RAFT, PROTO, PROTOBUF, REGION, "com.fasterxml.jackson.core..", "org.HdrHistogram..", "com.sun.management..")),
+                new Module(
+                        "tools",
+                        List.of(TOOLS),
+                        List.of(
+                                BASE,
+                                RAFT,
+                                PROTO,
+                                PROTOBUF,
+                                REGION,
+                                "com.fasterxml.jackson.core..",
+                                "org.HdrHistogram..",
+                                "com.sun.management..")),
                 new Module("engine", List.of(ENGINE), List.of(BASE, "org.h2..", SLF4J)),
                 new Module(
                         "driver",
@@ -344,7 +371,8 @@ noClasses().that(DescribedPredicate.not(resideInAPackage("org.flotilladb.engine.
                                 "org.jline..",
                                 "de.siegmar.fastcsv..",
                                 "com.fasterxml.jackson.core..",
-                                "org.bouncycastle..", "com.sun.management..")));
+                                "org.bouncycastle..",
+                                "com.sun.management..")));
     }
 
     private static DescribedPredicate<JavaClass> in(List<String> packages) {

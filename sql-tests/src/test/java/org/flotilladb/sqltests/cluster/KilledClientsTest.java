@@ -1,6 +1,5 @@
 package org.flotilladb.sqltests.cluster;
 
-import org.flotilladb.tools.simulation.check.TransactionRequests;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -19,16 +18,13 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
-import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.PlacementRequest;
-import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.sqltests.processes.ClientScenario;
 import org.flotilladb.sqltests.processes.ClientScenarioProcess;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.flotilladb.sqltests.processes.KillPoint;
 import org.flotilladb.sqltests.processes.ScenarioRows;
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,9 +99,12 @@ class KilledClientsTest {
         List<String> arguments = List.of(cluster.url("main"), point.life().name(), Integer.toString(point.number()));
         try (JavaProcess client =
                 JavaProcess.start(folder, SHORT_LIVED, ClientScenarioProcess.class.getName(), arguments, line -> {})) {
-            KillPoint killPoint =
-                    cluster.killAt(client, envelope -> TransactionRequests.kindOf(envelope).equals(point.message()), point.afterwards());
-            killPoint.lose(envelope -> TransactionRequests.kindOf(envelope).equals(point.life().lost()));
+            KillPoint killPoint = cluster.killAt(
+                    client,
+                    envelope -> TransactionRequests.kindOf(envelope).equals(point.message()),
+                    point.afterwards());
+            killPoint.lose(envelope ->
+                    TransactionRequests.kindOf(envelope).equals(point.life().lost()));
             if (WHILE_CONNECTING.contains(point.message())) {
                 killPoint.arm();
                 client.send("\n");
@@ -183,5 +182,4 @@ class KilledClientsTest {
                     point + ",", goneOnMs, there ? "there" : "not there");
         }
     }
-
 }

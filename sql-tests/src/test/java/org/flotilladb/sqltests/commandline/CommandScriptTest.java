@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
-import org.flotilladb.sqltests.processes.JavaProcess;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +52,13 @@ class CommandScriptTest {
                 Path.of(System.getProperty("flotilla.root"), "flotilla"),
                 root.resolve("flotilla"),
                 StandardCopyOption.COPY_ATTRIBUTES);
-        for (String file : List.of("pom.xml", "integrations/console/pom.xml", "integrations/console/src/main/B.java", "server/pom.xml", "server/src/main/A.java", "server/src/test/T.java")) {
+        for (String file : List.of(
+                "pom.xml",
+                "integrations/console/pom.xml",
+                "integrations/console/src/main/B.java",
+                "server/pom.xml",
+                "server/src/main/A.java",
+                "server/src/test/T.java")) {
             Path path = root.resolve(file);
             Files.createDirectories(path.getParent());
             Files.writeString(path, "");

@@ -13,9 +13,9 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
+import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
-import org.flotilladb.base.ReservedPorts;
 
 /** A node in this process that its clients reach over the network, and an H2 database to compare it with. */
 final class RemoteDatabase implements AutoCloseable {

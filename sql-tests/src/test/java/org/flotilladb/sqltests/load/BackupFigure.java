@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
-import org.flotilladb.tools.bench.CompilerActivity;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.tools.bench.CompilerActivity;
 
 /**
  * Takes backups of three node processes under the bank load, and restores them into one node and into three. All nodes and commands have a

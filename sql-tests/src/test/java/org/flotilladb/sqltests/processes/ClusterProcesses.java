@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.proto.Envelope;
 
 /** A cluster of node processes on loopback addresses, each with its own data directory. Used by one thread. */
 public final class ClusterProcesses implements AutoCloseable {

@@ -1,7 +1,5 @@
 package org.flotilladb.tools.bench;
 
-import java.util.List;
-
 /** A benchmark cannot run. The message tells the user why. */
 public final class BenchmarkException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -21,6 +20,7 @@ import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.tools.simulation.check.BlockComparison;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;

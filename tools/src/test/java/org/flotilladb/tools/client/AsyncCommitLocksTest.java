@@ -1,6 +1,5 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.base.FailureKind;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,6 +10,7 @@ import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse;
@@ -106,8 +106,7 @@ class AsyncCommitLocksTest {
         prewrite("a");
         CompletionException failure = assertThrows(
                 CompletionException.class, () -> cluster.done(other.begin(true).lock(bytes("a"), TTL_MS / 5)));
-        assertEquals(
-                FailureKind.LOCK_TIMEOUT, ClientException.of(failure).kind());
+        assertEquals(FailureKind.LOCK_TIMEOUT, ClientException.of(failure).kind());
         assertEquals(0, prewrite("z").getErrorsCount());
         assertBoth("new");
     }

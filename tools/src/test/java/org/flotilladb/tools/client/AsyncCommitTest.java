@@ -1,7 +1,5 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.base.FailureKind;
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.RegionRequest;
@@ -20,6 +19,7 @@ import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,8 +119,7 @@ class AsyncCommitTest {
     void clientPreventsLostPrewriteBeforeItReportsFailure() {
         cluster.losesRequest = AsyncCommitTest::prewritesSecondary;
         assertEquals(
-                FailureKind.CONFLICT,
-                failureOf(writeBoth(client.begin(false)).commit()));
+                FailureKind.CONFLICT, failureOf(writeBoth(client.begin(false)).commit()));
         RegionRequest late = cluster.requests.stream()
                 .filter(AsyncCommitTest::prewritesSecondary)
                 .findFirst()

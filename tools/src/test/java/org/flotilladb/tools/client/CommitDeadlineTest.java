@@ -1,6 +1,5 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.NotLeader;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RegionError;

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.base.FailureKind;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;

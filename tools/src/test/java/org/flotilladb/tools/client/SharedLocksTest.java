@@ -1,10 +1,10 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Busy;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.region.client.Transaction;

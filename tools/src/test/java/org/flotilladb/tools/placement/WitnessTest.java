@@ -1,6 +1,5 @@
 package org.flotilladb.tools.placement;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -19,6 +18,7 @@ import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.StaleReads;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.tools.simulation.FixedStaleness;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,6 +14,7 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.tools.simulation.check.TransactionRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,7 +10,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.ConsistencyCheckClient;
@@ -21,6 +19,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.placement.PlacementGroup;
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -221,7 +220,7 @@ class DyingClientTest extends ReadScenario {
             assertTrue(died, "one life is not like the other: " + life.name);
         }
         Set<String> expected = new TreeSet<>(TransactionRequests.kinds());
-assertEquals(Set.of(), without(expected, diedBefore), "no scenario ends before one of these messages: add one");
+        assertEquals(Set.of(), without(expected, diedBefore), "no scenario ends before one of these messages: add one");
         System.out.println(lives + " scenarios; in " + outlived + " the locks of the dead client had to expire, and in "
                 + committed + " its transaction was committed");
         assertTrue(outlived > 0 && committed > 0);

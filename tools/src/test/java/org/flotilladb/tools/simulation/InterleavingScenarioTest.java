@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -12,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
@@ -240,9 +240,7 @@ class InterleavingScenarioTest {
         List<SimServer> small = followers();
         assertEquals(2, small.size());
         full(small, true);
-        assertEquals(
-                FailureKind.FULL,
-                failure(put(one.begin(false), "1", LEFT).commit()));
+        assertEquals(FailureKind.FULL, failure(put(one.begin(false), "1", LEFT).commit()));
         assertEquals("0", read(two, LEFT));
         Transaction removing = one.begin(false);
         removing.delete(LEFT);

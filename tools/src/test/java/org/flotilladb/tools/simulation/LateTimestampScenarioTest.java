@@ -1,12 +1,12 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.base.FailureKind;
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
@@ -24,6 +23,7 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle;
@@ -335,9 +335,7 @@ class LocksScenarioTest {
         done(holder.lock(LEFT, 0));
         Transaction waiter = two.begin(true);
         long beganNs = world.time().nowNs();
-        assertEquals(
-                FailureKind.LOCK_TIMEOUT,
-                failure(waiter.lock(LEFT, 700)).kind());
+        assertEquals(FailureKind.LOCK_TIMEOUT, failure(waiter.lock(LEFT, 700)).kind());
         long tookMs = (world.time().nowNs() - beganNs) / MS;
         assertTrue(tookMs >= 700 && tookMs < 900, tookMs + " ms");
         assertEquals(0, waiting());
@@ -426,8 +424,7 @@ class LocksScenarioTest {
         long beganNs = world.time().nowNs();
         Transaction hurried = two.begin(false);
         hurried.put(LEFT, WorkloadKeys.bytes("hurried"));
-        assertEquals(
-                FailureKind.LOCK_TIMEOUT, failure(hurried.commit(700)).kind());
+        assertEquals(FailureKind.LOCK_TIMEOUT, failure(hurried.commit(700)).kind());
         long tookMs = (world.time().nowNs() - beganNs) / MS;
         assertTrue(tookMs >= 700 && tookMs < 1500, tookMs + " ms");
         Transaction patient = two.begin(false);
@@ -474,9 +471,7 @@ class LocksScenarioTest {
         writer.commit();
         pass(300);
         Transaction hurried = one.begin(true);
-        assertEquals(
-                FailureKind.LOCK_TIMEOUT,
-                failure(hurried.lock(RIGHT, 0)).kind());
+        assertEquals(FailureKind.LOCK_TIMEOUT, failure(hurried.lock(RIGHT, 0)).kind());
         world.clients().get(1).node().crash();
         pass(world.lockTtlMs() + 500);
         assertNull(failure(hurried.lock(RIGHT, 0)));

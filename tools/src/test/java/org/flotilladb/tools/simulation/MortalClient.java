@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.tools.simulation.check.TransactionRequests;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.proto.Envelope;
@@ -12,6 +11,7 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.tools.simulation.check.TransactionRequests;
 import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /** A client process that records its messages and dies before or after one of them. */

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.base.FailureKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
@@ -67,10 +67,10 @@ class SafePointScenarioTest {
         transaction.put(LEFT, WorkloadKeys.bytes(value));
         transaction.put(RIGHT, WorkloadKeys.bytes(value));
         done(transaction.commit());
-// The reads complete the commit. Their timestamp lets the safe point pass it.
-Transaction reader = two.begin(false);
-assertEquals(List.of(value, value), List.of(read(reader, LEFT), read(reader, RIGHT)));
-reader.rollback();
+        // The reads complete the commit. Their timestamp lets the safe point pass it.
+        Transaction reader = two.begin(false);
+        assertEquals(List.of(value, value), List.of(read(reader, LEFT), read(reader, RIGHT)));
+        reader.rollback();
     }
 
     private String read(Transaction transaction, byte[] key) {

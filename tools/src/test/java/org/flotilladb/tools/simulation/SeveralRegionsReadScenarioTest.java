@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,11 +11,12 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.NewestRows;
-import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.SessionReads;

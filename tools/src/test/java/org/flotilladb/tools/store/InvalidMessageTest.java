@@ -1,6 +1,5 @@
 package org.flotilladb.tools.store;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -36,6 +35,7 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.PeerView;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.mvcc.TimestampFormat;
 import org.flotilladb.tools.simulation.runtime.EventHash;

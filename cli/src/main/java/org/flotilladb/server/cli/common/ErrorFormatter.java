@@ -1,12 +1,12 @@
 package org.flotilladb.server.cli.common;
 
-import org.flotilladb.tools.bench.BenchmarkException;
 import java.io.FileNotFoundException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.flotilladb.tools.bench.BenchmarkException;
 
 /** Formats an exception as a message of one line for the user. All commands use it. */
 public final class ErrorFormatter {

@@ -1,12 +1,12 @@
 package org.flotilladb.server.cli.common;
 
-import org.flotilladb.engine.SqlToken;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.text.Normalizer;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.SqlToken;
 
 /** Turns the texts of users into names of one database. Names reach SQL only in quotes. Immutable. */
 public final class SqlNames {
@@ -31,11 +31,13 @@ public final class SqlNames {
     }
 
     /** Returns a name of a statement as the database stores it. */
-public String of(SqlToken name) {
-return name.text().endsWith("`") || name.kind() == SqlToken.Kind.WORD ? folded(name.unquoted()) : name.unquoted();
-}
+    public String of(SqlToken name) {
+        return name.text().endsWith("`") || name.kind() == SqlToken.Kind.WORD
+                ? folded(name.unquoted())
+                : name.unquoted();
+    }
 
-/** Returns the name of a new column or table: {@code First name} becomes FIRST_NAME, which needs no quotes. */
+    /** Returns the name of a new column or table: {@code First name} becomes FIRST_NAME, which needs no quotes. */
     public String created(String text) {
         return folded(WORD_GAPS.matcher(composed(text)).replaceAll("_"));
     }

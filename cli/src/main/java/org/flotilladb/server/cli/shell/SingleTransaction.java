@@ -4,8 +4,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /** Refuses the statements that would end the transaction of {@code --single-transaction} and keep a part of a script. */

@@ -6,10 +6,10 @@ import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.List;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
-import org.flotilladb.engine.SqlToken;
 
 /** Runs single statements and shows their results. Used by one thread. */
 public final class SqlRunner {

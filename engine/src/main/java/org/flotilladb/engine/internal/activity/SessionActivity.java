@@ -1,10 +1,11 @@
 package org.flotilladb.engine.internal.activity;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlCounters;
 import org.flotilladb.engine.SqlCounters.CounterStripe;
@@ -14,7 +15,6 @@ import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.api.ErrorCode;

@@ -2,10 +2,8 @@ package org.flotilladb.engine.internal.activity;
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.SqlToken;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.SqlToken;
 
 /** Removes the values from SQL, so that equal statements count together and no secret is shown. Stateless. */
 public final class StatementShapes {
@@ -15,9 +13,9 @@ public final class StatementShapes {
     private static final int MAX_READ_CHARS = 16 * MAX_CHARS;
 
     private static final Set<String> STRING_PREFIXES = Set.of("X", "N", "E");
-private static final Set<String> AFTER_PASSWORD = Set.of(";", ",", ")");
+    private static final Set<String> AFTER_PASSWORD = Set.of(";", ",", ")");
 
-/** It sums up all executions. */
+    /** It sums up all executions. */
     private static final Pattern SCAN_COUNT = Pattern.compile("\\n *+/\\* scanCount: \\d++ \\*/");
 
     private static final Pattern SPACES = Pattern.compile(" {2,}");
@@ -56,40 +54,46 @@ private static final Set<String> AFTER_PASSWORD = Set.of(";", ",", ")");
 
     private static String withoutValues(String sql, boolean isDdl) {
         List<SqlToken> tokens = SqlToken.code(sql);
-StringBuilder text = new StringBuilder(sql.length());
-for (int i = 0; i < tokens.size(); i++) {
-SqlToken token = tokens.get(i);
-text.append(" ".repeat(token.start() - SqlToken.at(tokens, i - 1).end()));
-// A password may be a name by mistake.
-boolean isPassword = isDdl && followsPasswordKeyword(tokens, i) && !token.isIn(AFTER_PASSWORD);
-int last = i;
-while (isPassword ? touchesNext(tokens, last) && !tokens.get(last + 1).isIn(AFTER_PASSWORD) : continuesValue(tokens, i, last)) {
-last++;
-}
-boolean isValue = isPassword || last > i || !(token.isName() || token.kind() == SqlToken.Kind.SYMBOL);
-text.append(isValue ? "?" : token.text());
-i = last;
-}
-return text.toString();
-}
+        StringBuilder text = new StringBuilder(sql.length());
+        for (int i = 0; i < tokens.size(); i++) {
+            SqlToken token = tokens.get(i);
+            text.append(" ".repeat(token.start() - SqlToken.at(tokens, i - 1).end()));
+            // A password may be a name by mistake.
+            boolean isPassword = isDdl && followsPasswordKeyword(tokens, i) && !token.isIn(AFTER_PASSWORD);
+            int last = i;
+            while (isPassword
+                    ? touchesNext(tokens, last) && !tokens.get(last + 1).isIn(AFTER_PASSWORD)
+                    : continuesValue(tokens, i, last)) {
+                last++;
+            }
+            boolean isValue = isPassword || last > i || !(token.isName() || token.kind() == SqlToken.Kind.SYMBOL);
+            text.append(isValue ? "?" : token.text());
+            i = last;
+        }
+        return text.toString();
+    }
 
-private static boolean followsPasswordKeyword(List<SqlToken> tokens, int index) {
-SqlToken before = SqlToken.at(tokens, index - 1);
-return before.is("PASSWORD") || (before.is("BY") && SqlToken.at(tokens, index - 2).is("IDENTIFIED"));
-}
+    private static boolean followsPasswordKeyword(List<SqlToken> tokens, int index) {
+        SqlToken before = SqlToken.at(tokens, index - 1);
+        return before.is("PASSWORD")
+                || (before.is("BY") && SqlToken.at(tokens, index - 2).is("IDENTIFIED"));
+    }
 
-/** Joins the parts of {@code X'ff'} and {@code 0x1F}. */
-private static boolean continuesValue(List<SqlToken> tokens, int first, int last) {
-SqlToken next = SqlToken.at(tokens, last + 1);
-return touchesNext(tokens, last) && (tokens.get(first).kind() == SqlToken.Kind.NUMBER ? next.kind() == SqlToken.Kind.WORD
-: tokens.get(last).isIn(STRING_PREFIXES) && next.kind() == SqlToken.Kind.STRING);
-}
+    /** Joins the parts of {@code X'ff'} and {@code 0x1F}. */
+    private static boolean continuesValue(List<SqlToken> tokens, int first, int last) {
+        SqlToken next = SqlToken.at(tokens, last + 1);
+        return touchesNext(tokens, last)
+                && (tokens.get(first).kind() == SqlToken.Kind.NUMBER
+                        ? next.kind() == SqlToken.Kind.WORD
+                        : tokens.get(last).isIn(STRING_PREFIXES) && next.kind() == SqlToken.Kind.STRING);
+    }
 
-private static boolean touchesNext(List<SqlToken> tokens, int index) {
-return index + 1 < tokens.size() && tokens.get(index).end() == tokens.get(index + 1).start();
-}
+    private static boolean touchesNext(List<SqlToken> tokens, int index) {
+        return index + 1 < tokens.size()
+                && tokens.get(index).end() == tokens.get(index + 1).start();
+    }
 
-static String shortened(String text) {
+    static String shortened(String text) {
         return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS - 3) + "...";
     }
 }

@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.alter;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.job.LeasedJob;
@@ -43,8 +43,7 @@ final class BatchRunner {
     void load() {
         state = ChangeCheckpoint.of(databaseId, job.checkpoint());
         if (state == null) {
-            throw new KeySpaceException(
-                    FailureKind.CLOSED, "A newer release must continue job " + job.id() + ".");
+            throw new KeySpaceException(FailureKind.CLOSED, "A newer release must continue job " + job.id() + ".");
         }
     }
 

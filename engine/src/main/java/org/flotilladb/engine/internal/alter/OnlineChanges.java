@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.alter;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -232,8 +232,7 @@ public final class OnlineChanges {
             throw failure;
         }
         switch (record.state()) {
-            case CANCELLED ->
-                throw new KeySpaceException(FailureKind.CANCELLED, "Job " + id + " was cancelled.");
+            case CANCELLED -> throw new KeySpaceException(FailureKind.CANCELLED, "Job " + id + " was cancelled.");
             case FAILED ->
                 throw new SQLException(record.error(), failure.getSQLState(), failure.getErrorCode(), failure);
             default -> {

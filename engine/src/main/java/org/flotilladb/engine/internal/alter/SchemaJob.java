@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.alter;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
@@ -277,9 +277,7 @@ final class SchemaJob {
             }
             edit.lockJob(job.id());
             job.fail(
-                    edit.transaction(),
-                    failure.getMessage(),
-                    SqlErrorConverter.kind(failure) == FailureKind.CANCELLED);
+                    edit.transaction(), failure.getMessage(), SqlErrorConverter.kind(failure) == FailureKind.CANCELLED);
             edit.commit();
         }
         if (!isSwitched) {

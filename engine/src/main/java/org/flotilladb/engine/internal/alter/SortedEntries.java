@@ -1,12 +1,10 @@
 package org.flotilladb.engine.internal.alter;
 
 import java.util.ArrayList;
-import java.util.Map;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.stream.LongStream;
 
 /**
  * Collects the index entries of many rows, and writes them in key order. A transaction then reaches one Region or few, and its keys
@@ -17,29 +15,29 @@ final class SortedEntries {
             Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
     /** The headers of an entry and of its two arrays, and its reference. */
-private static final int ENTRY_OVERHEAD_BYTES = 64;
+    private static final int ENTRY_OVERHEAD_BYTES = 64;
 
-private final List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
-private long sizeBytes;
+    private final List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
+    private long sizeBytes;
 
-void add(byte[] key, byte[] value) {
-entries.add(Map.entry(key, value));
-sizeBytes += key.length + value.length + ENTRY_OVERHEAD_BYTES;
-}
+    void add(byte[] key, byte[] value) {
+        entries.add(Map.entry(key, value));
+        sizeBytes += key.length + value.length + ENTRY_OVERHEAD_BYTES;
+    }
 
-boolean isFull() {
-return sizeBytes >= MAX_BYTES;
-}
+    boolean isFull() {
+        return sizeBytes >= MAX_BYTES;
+    }
 
-int size() {
-return entries.size();
-}
+    int size() {
+        return entries.size();
+    }
 
-void sort() {
-entries.sort(Map.Entry.comparingByKey(Arrays::compareUnsigned));
-}
+    void sort() {
+        entries.sort(Map.Entry.comparingByKey(Arrays::compareUnsigned));
+    }
 
-/** Passes on the entries of one transaction, and returns the position of the next one. */
+    /** Passes on the entries of one transaction, and returns the position of the next one. */
     int write(BiConsumer<byte[], byte[]> target, int from, int maxKeys) {
         int next = from;
         for (long totalBytes = 0; next < size() && next - from < maxKeys && totalBytes < KeyBatch.MAX_BYTES; next++) {

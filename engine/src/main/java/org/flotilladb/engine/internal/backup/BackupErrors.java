@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.backup;
 
-import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.backup;
 
-import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.RestoreTarget;

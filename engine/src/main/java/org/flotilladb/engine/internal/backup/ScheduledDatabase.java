@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.backup;
 
-import org.flotilladb.base.FailureKind;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.function.LongSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.DatabaseBackups;

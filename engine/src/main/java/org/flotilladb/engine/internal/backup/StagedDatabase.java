@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.backup;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;

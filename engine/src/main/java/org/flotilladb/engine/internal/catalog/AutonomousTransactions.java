@@ -4,7 +4,6 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 

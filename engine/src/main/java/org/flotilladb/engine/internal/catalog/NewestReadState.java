@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.catalog;
 
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 
 /**
  * How the current statement of a session reads the newest versions, without a timestamp. The first table that the
@@ -104,8 +104,7 @@ public final class NewestReadState {
             throw new KeySpaceException(table == 0 ? RemoteReadReason.CATALOG_CHANGED : transaction.whyNotNewest());
         }
         if (!catalogVersion.isNewest(transaction)) {
-            throw new KeySpaceException(
-                    FailureKind.STALE_SCHEMA, "the catalog is newer than this statement");
+            throw new KeySpaceException(FailureKind.STALE_SCHEMA, "the catalog is newer than this statement");
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.check;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
@@ -109,8 +109,7 @@ public final class CheckFunctions {
             long epochBefore = mirror.keySpace().catalogEpoch(false);
             reader.start();
             if (!mirror.catalogVersion().isCurrent(reader, epochBefore)) {
-                throw new KeySpaceException(
-                        FailureKind.STALE_SCHEMA, "the catalog has changed before the check began");
+                throw new KeySpaceException(FailureKind.STALE_SCHEMA, "the catalog has changed before the check began");
             }
             for (KeySpaceTable table : tables) {
                 new TableCheck(new CheckedTable(session, reader, report, table), report).run();

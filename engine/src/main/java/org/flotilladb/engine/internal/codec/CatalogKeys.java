@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 
-
 /**
  * The layout of the key space. Keys begin with {@code m} for metadata, {@code t} for tables or {@code l} for LOBs,
  * followed by the number of the database. Keys of tables continue with the number of the table and a marker for rows, index entries or

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.codec;
 
-import org.flotilladb.base.FailureKind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.TreeSet;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /**
@@ -62,9 +62,7 @@ public record TextOrderRecord(long generation, String fingerprint, String descri
             return new TextOrderRecord(generation, fingerprint, description, withDuplicates);
         } catch (IOException e) {
             throw new KeySpaceException(
-                    FailureKind.INTERNAL,
-                    "The catalog's record of the text order of indexes is damaged.",
-                    e);
+                    FailureKind.INTERNAL, "The catalog's record of the text order of indexes is damaged.", e);
         }
     }
 }

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.definition;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -10,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.engine.Database;

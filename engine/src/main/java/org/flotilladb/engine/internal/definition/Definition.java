@@ -1,11 +1,10 @@
 package org.flotilladb.engine.internal.definition;
 
-import org.flotilladb.engine.SqlToken;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.SqlScanner;
+import org.flotilladb.engine.SqlToken;
 import org.h2.engine.DbObject;
 import org.h2.util.StringUtils;
 import org.jspecify.annotations.Nullable;
@@ -241,35 +240,43 @@ public final class Definition {
     }
 
     private List<Token> tokens() {
-List<SqlToken> all = SqlToken.code(sql);
-List<Token> tokens = new ArrayList<>();
-int depth = 0;
-for (int i = 0; i < all.size(); i++) {
-SqlToken first = all.get(i);
-if (first.kind() == SqlToken.Kind.QUOTED_NAME) {
-String part = name(first);
-Token token = new Token(part, new Name(null, part), first.start(), first.end(), depth);
-for (int parts = 2; SqlToken.at(all, i + 1).is(".") && SqlToken.at(all, i + 2).kind() == SqlToken.Kind.QUOTED_NAME; parts++) {
-i += 2;
-String last = name(all.get(i));
-token = parts == 2
-? new Token(last, new Name(part, last), token.start, all.get(i).end(), depth)
-: new Token(last, token.name, token.start, token.end, depth);
-}
-tokens.add(token);
-} else if (first.kind() != SqlToken.Kind.STRING) {
-depth += first.is("(") ? 1 : first.is(")") ? -1 : 0;
-tokens.add(new Token(first.text(), null, first.start(), first.end(), depth));
-}
-}
-return tokens;
-}
+        List<SqlToken> all = SqlToken.code(sql);
+        List<Token> tokens = new ArrayList<>();
+        int depth = 0;
+        for (int i = 0; i < all.size(); i++) {
+            SqlToken first = all.get(i);
+            if (first.kind() == SqlToken.Kind.QUOTED_NAME) {
+                String part = name(first);
+                Token token = new Token(part, new Name(null, part), first.start(), first.end(), depth);
+                for (int parts = 2;
+                        SqlToken.at(all, i + 1).is(".")
+                                && SqlToken.at(all, i + 2).kind() == SqlToken.Kind.QUOTED_NAME;
+                        parts++) {
+                    i += 2;
+                    String last = name(all.get(i));
+                    token = parts == 2
+                            ? new Token(
+                                    last,
+                                    new Name(part, last),
+                                    token.start,
+                                    all.get(i).end(),
+                                    depth)
+                            : new Token(last, token.name, token.start, token.end, depth);
+                }
+                tokens.add(token);
+            } else if (first.kind() != SqlToken.Kind.STRING) {
+                depth += first.is("(") ? 1 : first.is(")") ? -1 : 0;
+                tokens.add(new Token(first.text(), null, first.start(), first.end(), depth));
+            }
+        }
+        return tokens;
+    }
 
-private static String name(SqlToken token) {
-return token.hasEscapes() ? StringUtils.decodeUnicodeStringSQL(token.unquoted(), '\\') : token.unquoted();
-}
+    private static String name(SqlToken token) {
+        return token.hasEscapes() ? StringUtils.decodeUnicodeStringSQL(token.unquoted(), '\\') : token.unquoted();
+    }
 
-/** Names the object in messages. */
+    /** Names the object in messages. */
     @Override
     public String toString() {
         String kind = type >= 0 && type < KINDS.size() ? KINDS.get(type) : "object";

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.definition;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,11 +11,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.flotilladb.engine.internal.h2.DefinitionModes;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.command.Prepared;
 import org.h2.engine.Database;

@@ -1,78 +1,77 @@
 package org.flotilladb.engine.internal.h2;
 
+import org.h2.command.query.Query;
+import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
+import org.h2.expression.Expression;
+import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.ConditionAndOr;
-import org.h2.expression.Expression;
-import org.h2.command.query.Query;
 import org.h2.schema.Sequence;
-import org.h2.engine.SessionLocal;
 import org.h2.value.Value;
-import org.h2.expression.aggregate.Aggregate;
-import java.util.List;
 
 /** The private parts of H2's expressions. Stateless. */
 public final class H2Expressions {
-private H2Expressions() {}
+    private H2Expressions() {}
 
-public static boolean isNegated(Expression predicate) {
-return H2Fields.IS_NEGATED.isSet(predicate);
-}
+    public static boolean isNegated(Expression predicate) {
+        return H2Fields.IS_NEGATED.isSet(predicate);
+    }
 
-/** A constant of {@link Comparison}. */
-public static int compareType(Expression comparison) {
-return (Integer) H2Fields.COMPARE_TYPE.get(comparison);
-}
+    /** A constant of {@link Comparison}. */
+    public static int compareType(Expression comparison) {
+        return (Integer) H2Fields.COMPARE_TYPE.get(comparison);
+    }
 
-public static BinaryOperation.OpType arithmeticType(Expression operation) {
-return (BinaryOperation.OpType) H2Fields.ARITHMETIC_TYPE.get(operation);
-}
+    public static BinaryOperation.OpType arithmeticType(Expression operation) {
+        return (BinaryOperation.OpType) H2Fields.ARITHMETIC_TYPE.get(operation);
+    }
 
-public static boolean isSymmetric(Expression between) {
-return H2Fields.BETWEEN_SYMMETRIC.isSet(between);
-}
+    public static boolean isSymmetric(Expression between) {
+        return H2Fields.BETWEEN_SYMMETRIC.isSet(between);
+    }
 
-/** Null for IS UNKNOWN. */
-public static Boolean testedBoolean(Expression booleanTest) {
-return (Boolean) H2Fields.TESTED_BOOLEAN.get(booleanTest);
-}
+    /** Null for IS UNKNOWN. */
+    public static Boolean testedBoolean(Expression booleanTest) {
+        return (Boolean) H2Fields.TESTED_BOOLEAN.get(booleanTest);
+    }
 
-public static CompareLike.LikeType likeType(Expression like) {
-return (CompareLike.LikeType) H2Fields.LIKE_TYPE.get(like);
-}
+    public static CompareLike.LikeType likeType(Expression like) {
+        return (CompareLike.LikeType) H2Fields.LIKE_TYPE.get(like);
+    }
 
-public static boolean ignoresCase(Expression like) {
-return H2Fields.IGNORES_CASE.isSet(like);
-}
+    public static boolean ignoresCase(Expression like) {
+        return H2Fields.IGNORES_CASE.isSet(like);
+    }
 
-/** May be null. */
-public static String defaultEscape(Expression like) {
-return (String) H2Fields.DEFAULT_ESCAPE.get(like);
-}
+    /** May be null. */
+    public static String defaultEscape(Expression like) {
+        return (String) H2Fields.DEFAULT_ESCAPE.get(like);
+    }
 
-public static Query subquery(Object predicate) {
-return (Query) H2Fields.SUBQUERY.get(predicate);
-}
+    public static Query subquery(Object predicate) {
+        return (Query) H2Fields.SUBQUERY.get(predicate);
+    }
 
-public static Sequence sequence(Expression sequenceValue) {
-return (Sequence) H2Fields.SEQUENCE.get(sequenceValue);
-}
+    public static Sequence sequence(Expression sequenceValue) {
+        return (Sequence) H2Fields.SEQUENCE.get(sequenceValue);
+    }
 
-public static boolean isDistinct(Aggregate aggregate) {
-return H2Fields.IS_DISTINCT.isSet(aggregate);
-}
+    public static boolean isDistinct(Aggregate aggregate) {
+        return H2Fields.IS_DISTINCT.isSet(aggregate);
+    }
 
-public static boolean isAnd(Expression andOr) {
-return H2Fields.AND_OR_TYPE.get(andOr).equals(ConditionAndOr.AND);
-}
+    public static boolean isAnd(Expression andOr) {
+        return H2Fields.AND_OR_TYPE.get(andOr).equals(ConditionAndOr.AND);
+    }
 
-/** Adds one value to H2's state of an aggregate function. */
-public static void addToAggregate(Object state, SessionLocal session, Value value) {
-H2Methods.ADD_TO_AGGREGATE.call(state, session, value);
-}
+    /** Adds one value to H2's state of an aggregate function. */
+    public static void addToAggregate(Object state, SessionLocal session, Value value) {
+        H2Methods.ADD_TO_AGGREGATE.call(state, session, value);
+    }
 
-/** Adds rows to H2's state of COUNT or AVG. */
-public static void addToCount(Object state, long rows) {
-H2Fields.COUNT.set(state, (Long) H2Fields.COUNT.get(state) + rows);
-}
+    /** Adds rows to H2's state of COUNT or AVG. */
+    public static void addToCount(Object state, long rows) {
+        H2Fields.COUNT.set(state, (Long) H2Fields.COUNT.get(state) + rows);
+    }
 }

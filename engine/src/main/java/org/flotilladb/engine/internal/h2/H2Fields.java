@@ -1,18 +1,10 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.util.List;
-import org.h2.Driver;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.util.Arrays;
-import org.h2.command.CommandContainer;
-import org.h2.engine.SessionLocal;
-import org.h2.expression.aggregate.AbstractAggregate;
-import org.h2.message.DbException;
-import org.h2.value.Value;
+import java.util.List;
+import org.h2.Driver;
 
 /**
  * The private members of H2 that the engine uses, because H2 has no interface for its parsed commands. A constant names a field, and
@@ -68,8 +60,26 @@ enum H2Fields {
     SCRIPT_HAS_QUIRKS("quirksMode", "command.dml.RunScriptCommand"),
     SCRIPT_HAS_VARIABLE_BINARY("variableBinary", "command.dml.RunScriptCommand"),
     // DDL statements.
-    IF_EXISTS("ifExists", "command.ddl.DropTable", "command.ddl.DropSchema", "command.ddl.DropSequence", "command.ddl.DropUser", "command.ddl.DropRole", "command.ddl.DropIndex", "command.ddl.DropView", "command.ddl.DropTrigger", "command.ddl.AlterTableDropConstraint"),
-    IF_NOT_EXISTS("ifNotExists", "command.ddl.CreateTable", "command.ddl.CreateSchema", "command.ddl.CreateSequence", "command.ddl.CreateUser", "command.ddl.CreateRole", "command.ddl.CreateIndex", "command.ddl.AlterTableAlterColumn"),
+    IF_EXISTS(
+            "ifExists",
+            "command.ddl.DropTable",
+            "command.ddl.DropSchema",
+            "command.ddl.DropSequence",
+            "command.ddl.DropUser",
+            "command.ddl.DropRole",
+            "command.ddl.DropIndex",
+            "command.ddl.DropView",
+            "command.ddl.DropTrigger",
+            "command.ddl.AlterTableDropConstraint"),
+    IF_NOT_EXISTS(
+            "ifNotExists",
+            "command.ddl.CreateTable",
+            "command.ddl.CreateSchema",
+            "command.ddl.CreateSequence",
+            "command.ddl.CreateUser",
+            "command.ddl.CreateRole",
+            "command.ddl.CreateIndex",
+            "command.ddl.AlterTableAlterColumn"),
     TABLE_DATA("data", "command.ddl.CreateTable"),
     GENERATED_RESOLVER("generatedTableFilter", "table.Column"),
     TABLE_QUERY("asQuery", "command.ddl.CreateTable"),
@@ -89,7 +99,12 @@ enum H2Fields {
     ARITHMETIC_TYPE("opType", "expression.BinaryOperation"),
     COMPARE_TYPE("compareType", "expression.condition.Comparison"),
     AND_OR_TYPE("andOrType", "expression.condition.ConditionAndOr", "expression.condition.ConditionAndOrN"),
-    IS_NEGATED("not", "expression.condition.BetweenPredicate", "expression.condition.CompareLike", "expression.condition.ConditionIn", "expression.condition.SimplePredicate"),
+    IS_NEGATED(
+            "not",
+            "expression.condition.BetweenPredicate",
+            "expression.condition.CompareLike",
+            "expression.condition.ConditionIn",
+            "expression.condition.SimplePredicate"),
     BETWEEN_SYMMETRIC("symmetric", "expression.condition.BetweenPredicate"),
     TESTED_BOOLEAN("right", "expression.condition.BooleanTest"),
     LIKE_TYPE("likeType", "expression.condition.CompareLike"),
@@ -121,61 +136,59 @@ enum H2Fields {
     IN_LIST("inList", "index.IndexCursor"),
     IN_RESULT("inResult", "index.IndexCursor");
 
-    
-
     @SuppressWarnings("ImmutableEnumChecker")
     private final ClassValue<Field> fields;
 
     private final String name;
 
-@SuppressWarnings("ImmutableEnumChecker")
-private final List<String> owners;
+    @SuppressWarnings("ImmutableEnumChecker")
+    private final List<String> owners;
 
-H2Fields(String name, String... owners) {
-this.name = name;
-this.owners = List.of(owners);
-fields = new ClassValue<>() {
-@Override
-protected Field computeValue(Class<?> actual) {
-return fieldOf(actual);
-}
-};
-}
+    H2Fields(String name, String... owners) {
+        this.name = name;
+        this.owners = List.of(owners);
+        fields = new ClassValue<>() {
+            @Override
+            protected Field computeValue(Class<?> actual) {
+                return fieldOf(actual);
+            }
+        };
+    }
 
-private Field fieldOf(Class<?> actual) {
-try {
-for (Class<?> type = actual; type != null; type = type.getSuperclass()) {
-if (owners.stream().map(H2Fields::className).anyMatch(type.getName()::equals)) {
-Field field = type.getDeclaredField(name);
-field.setAccessible(true);
-return field;
-}
-}
-throw new NoSuchFieldException(actual.getName() + "." + name);
-} catch (NoSuchFieldException e) {
-throw otherVersion(e);
-}
-}
+    private Field fieldOf(Class<?> actual) {
+        try {
+            for (Class<?> type = actual; type != null; type = type.getSuperclass()) {
+                if (owners.stream().map(H2Fields::className).anyMatch(type.getName()::equals)) {
+                    Field field = type.getDeclaredField(name);
+                    field.setAccessible(true);
+                    return field;
+                }
+            }
+            throw new NoSuchFieldException(actual.getName() + "." + name);
+        } catch (NoSuchFieldException e) {
+            throw otherVersion(e);
+        }
+    }
 
-/** Throws unless each owner has the field. */
-void resolve() {
-owners.forEach(owner -> fields.get(load(owner)));
-}
+    /** Throws unless each owner has the field. */
+    void resolve() {
+        owners.forEach(owner -> fields.get(load(owner)));
+    }
 
-/** The one jar has H2 in another package. */
-private static String className(String belowH2) {
-return Driver.class.getPackageName() + "." + belowH2;
-}
+    /** The one jar has H2 in another package. */
+    private static String className(String belowH2) {
+        return Driver.class.getPackageName() + "." + belowH2;
+    }
 
-static Class<?> load(String belowH2) {
-try {
-return Class.forName(className(belowH2), false, Driver.class.getClassLoader());
-} catch (ClassNotFoundException e) {
-throw otherVersion(e);
-}
-}
+    static Class<?> load(String belowH2) {
+        try {
+            return Class.forName(className(belowH2), false, Driver.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw otherVersion(e);
+        }
+    }
 
-public Object get(Object owner) {
+    public Object get(Object owner) {
         return read(fields.get(owner.getClass()), owner);
     }
 

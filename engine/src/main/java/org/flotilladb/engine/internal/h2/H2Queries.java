@@ -1,114 +1,115 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.h2.index.IndexCursor;
-import org.h2.result.LocalResult;
+import java.util.List;
 import org.h2.command.query.Query;
+import org.h2.command.query.Select;
+import org.h2.index.IndexCursor;
+import org.h2.index.IndexSort;
+import org.h2.result.LocalResult;
+import org.h2.result.ResultExternal;
 import org.h2.result.ResultInterface;
 import org.h2.result.SearchRow;
-import org.h2.command.query.Select;
 import org.h2.result.SortOrder;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
-import org.h2.result.ResultExternal;
-import org.h2.index.IndexSort;
-import java.util.List;
 
 /** The private parts of H2's queries, searches and results. Stateless. */
 public final class H2Queries {
-private H2Queries() {}
+    private H2Queries() {}
 
-/** How many columns of the order the index provides, or {@link IndexSort#FULLY_SORTED}. */
-public static int indexSortedColumns(Query select) {
-return (Integer) H2Fields.SORTED_BY_INDEX.get(select);
-}
+    /** How many columns of the order the index provides, or {@link IndexSort#FULLY_SORTED}. */
+    public static int indexSortedColumns(Query select) {
+        return (Integer) H2Fields.SORTED_BY_INDEX.get(select);
+    }
 
-public static void setIndexSortedColumns(Query select, int value) {
-H2Fields.SORTED_BY_INDEX.set(select, value);
-}
+    public static void setIndexSortedColumns(Query select, int value) {
+        H2Fields.SORTED_BY_INDEX.set(select, value);
+    }
 
-public static boolean hasSortedGroups(Select select) {
-return H2Fields.SORTED_GROUPS.isSet(select);
-}
+    public static boolean hasSortedGroups(Select select) {
+        return H2Fields.SORTED_GROUPS.isSet(select);
+    }
 
-public static boolean jumpsToDistinctValues(Query select) {
-return H2Fields.JUMPS.isSet(select);
-}
+    public static boolean jumpsToDistinctValues(Query select) {
+        return H2Fields.JUMPS.isSet(select);
+    }
 
-/** Null without GROUP BY. */
-public static int[] groupColumns(Select select) {
-return (int[]) H2Fields.GROUP_INDEX.get(select);
-}
+    /** Null without GROUP BY. */
+    public static int[] groupColumns(Select select) {
+        return (int[]) H2Fields.GROUP_INDEX.get(select);
+    }
 
-public static List<?> topFilters(Select select) {
-return (List<?>) H2Fields.TOP_FILTERS.get(select);
-}
+    public static List<?> topFilters(Select select) {
+        return (List<?>) H2Fields.TOP_FILTERS.get(select);
+    }
 
-/** May be null. */
-public static SortOrder order(Query query) {
-return (SortOrder) H2Fields.ORDER.get(query);
-}
+    /** May be null. */
+    public static SortOrder order(Query query) {
+        return (SortOrder) H2Fields.ORDER.get(query);
+    }
 
-public static boolean isDistinct(Query query) {
-return H2Fields.IS_DISTINCT.isSet(query);
-}
+    public static boolean isDistinct(Query query) {
+        return H2Fields.IS_DISTINCT.isSet(query);
+    }
 
-/** May be null. */
-public static int[] distinctOnColumns(Query select) {
-return (int[]) H2Fields.DISTINCT_COLUMNS.get(select);
-}
+    /** May be null. */
+    public static int[] distinctOnColumns(Query select) {
+        return (int[]) H2Fields.DISTINCT_COLUMNS.get(select);
+    }
 
-public static int resultColumnCount(Query query) {
-return (Integer) H2Fields.RESULT_COLUMNS.get(query);
-}
+    public static int resultColumnCount(Query query) {
+        return (Integer) H2Fields.RESULT_COLUMNS.get(query);
+    }
 
-public static IndexCursor cursor(TableFilter filter) {
-return (IndexCursor) H2Fields.CURSOR.get(filter);
-}
+    public static IndexCursor cursor(TableFilter filter) {
+        return (IndexCursor) H2Fields.CURSOR.get(filter);
+    }
 
-public static void setCursor(TableFilter filter, IndexCursor value) {
-H2Fields.CURSOR.set(filter, value);
-}
+    public static void setCursor(TableFilter filter, IndexCursor value) {
+        H2Fields.CURSOR.set(filter, value);
+    }
 
-/** May be null. */
-public static SearchRow currentRow(TableFilter filter) {
-return (SearchRow) H2Fields.CURRENT_ROW.get(filter);
-}
+    /** May be null. */
+    public static SearchRow currentRow(TableFilter filter) {
+        return (SearchRow) H2Fields.CURRENT_ROW.get(filter);
+    }
 
-/** The column or the array of columns that IN searches, or null. */
-public static Object inColumn(IndexCursor cursor) {
-return H2Fields.IN_COLUMN.get(cursor);
-}
+    /** The column or the array of columns that IN searches, or null. */
+    public static Object inColumn(IndexCursor cursor) {
+        return H2Fields.IN_COLUMN.get(cursor);
+    }
 
-/** Null if a query has the values. */
-public static Value[] inList(IndexCursor cursor) {
-return (Value[]) H2Fields.IN_LIST.get(cursor);
-}
+    /** Null if a query has the values. */
+    public static Value[] inList(IndexCursor cursor) {
+        return (Value[]) H2Fields.IN_LIST.get(cursor);
+    }
 
-public static ResultInterface inResult(IndexCursor cursor) {
-return (ResultInterface) H2Fields.IN_RESULT.get(cursor);
-}
+    public static ResultInterface inResult(IndexCursor cursor) {
+        return (ResultInterface) H2Fields.IN_RESULT.get(cursor);
+    }
 
-/** Removes the clauses that keep H2 from returning the rows of a SELECT one by one. The result puts them back. */
-public static Runnable removeClauses(Query select) {
-List<H2Fields> fields = List.of(H2Fields.ORDER, H2Fields.QUERY_OFFSET, H2Fields.QUERY_FETCH, H2Fields.DISTINCT_ON);
-Object[] clauses = fields.stream().map(field -> field.get(select)).toArray();
-boolean distinct = isDistinct(select);
-boolean withTies = select.isWithTies();
-fields.forEach(field -> field.set(select, null));
-H2Fields.IS_DISTINCT.set(select, false);
-select.setWithTies(false);
-return () -> {
-for (int i = 0; i < clauses.length; i++) {
-fields.get(i).set(select, clauses[i]);
-}
-H2Fields.IS_DISTINCT.set(select, distinct);
-select.setWithTies(withTies);
-};
-}
+    /** Removes the clauses that keep H2 from returning the rows of a SELECT one by one. The result puts them back. */
+    public static Runnable removeClauses(Query select) {
+        List<H2Fields> fields =
+                List.of(H2Fields.ORDER, H2Fields.QUERY_OFFSET, H2Fields.QUERY_FETCH, H2Fields.DISTINCT_ON);
+        Object[] clauses = fields.stream().map(field -> field.get(select)).toArray();
+        boolean distinct = isDistinct(select);
+        boolean withTies = select.isWithTies();
+        fields.forEach(field -> field.set(select, null));
+        H2Fields.IS_DISTINCT.set(select, false);
+        select.setWithTies(false);
+        return () -> {
+            for (int i = 0; i < clauses.length; i++) {
+                fields.get(i).set(select, clauses[i]);
+            }
+            H2Fields.IS_DISTINCT.set(select, distinct);
+            select.setWithTies(withTies);
+        };
+    }
 
-/** Gives an empty result rows that are stored elsewhere. */
-public static void setRows(LocalResult result, ResultExternal rows, long count) {
-H2Fields.EXTERNAL_ROWS.set(result, rows);
-H2Fields.ROW_COUNT.set(result, count);
-}
+    /** Gives an empty result rows that are stored elsewhere. */
+    public static void setRows(LocalResult result, ResultExternal rows, long count) {
+        H2Fields.EXTERNAL_ROWS.set(result, rows);
+        H2Fields.ROW_COUNT.set(result, count);
+    }
 }

@@ -1,78 +1,81 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.ArrayList;
-import org.h2.command.ddl.CreateTableData;
-import org.h2.expression.Expression;
+import java.util.List;
 import java.util.Map;
 import org.h2.command.Prepared;
+import org.h2.command.ddl.CreateTableData;
 import org.h2.command.query.Query;
+import org.h2.expression.Expression;
 import org.h2.schema.Schema;
 import org.h2.table.Table;
-import java.util.List;
 
 /** The private parts of H2's parsed writes and DDL statements. Stateless. */
 public final class H2Statements {
-private H2Statements() {}
+    private H2Statements() {}
 
-public static List<?> valueRows(Prepared insert) {
-return (List<?>) H2Fields.INSERT_ROWS.get(insert);
-}
+    public static List<?> valueRows(Prepared insert) {
+        return (List<?>) H2Fields.INSERT_ROWS.get(insert);
+    }
 
-public static boolean ignoresDuplicates(Prepared insert) {
-return H2Fields.INSERT_IGNORES.isSet(insert);
-}
+    public static boolean ignoresDuplicates(Prepared insert) {
+        return H2Fields.INSERT_IGNORES.isSet(insert);
+    }
 
-/** Null without ON DUPLICATE KEY UPDATE. */
-public static Map<?, ?> duplicateKeyUpdates(Prepared insert) {
-return (Map<?, ?>) H2Fields.INSERT_UPDATES.get(insert);
-}
+    /** Null without ON DUPLICATE KEY UPDATE. */
+    public static Map<?, ?> duplicateKeyUpdates(Prepared insert) {
+        return (Map<?, ?>) H2Fields.INSERT_UPDATES.get(insert);
+    }
 
-/** May be null. */
-public static Expression condition(Prepared updateOrDelete) {
-return (Expression) H2Fields.WRITE_CONDITION.get(updateOrDelete);
-}
+    /** May be null. */
+    public static Expression condition(Prepared updateOrDelete) {
+        return (Expression) H2Fields.WRITE_CONDITION.get(updateOrDelete);
+    }
 
-/** May be null. */
-public static Expression limit(Prepared updateOrDelete) {
-return (Expression) H2Fields.WRITE_LIMIT.get(updateOrDelete);
-}
+    /** May be null. */
+    public static Expression limit(Prepared updateOrDelete) {
+        return (Expression) H2Fields.WRITE_LIMIT.get(updateOrDelete);
+    }
 
-public static String procedureName(Prepared prepareOrDeallocate) {
-return (String) H2Fields.PROCEDURE_NAME.get(prepareOrDeallocate);
-}
+    public static String procedureName(Prepared prepareOrDeallocate) {
+        return (String) H2Fields.PROCEDURE_NAME.get(prepareOrDeallocate);
+    }
 
-public static CreateTableData tableData(Prepared createTable) {
-return (CreateTableData) H2Fields.TABLE_DATA.get(createTable);
-}
+    public static CreateTableData tableData(Prepared createTable) {
+        return (CreateTableData) H2Fields.TABLE_DATA.get(createTable);
+    }
 
-/** Null without AS. */
-public static Query tableQuery(Prepared createTable) {
-return (Query) H2Fields.TABLE_QUERY.get(createTable);
-}
+    /** Null without AS. */
+    public static Query tableQuery(Prepared createTable) {
+        return (Query) H2Fields.TABLE_QUERY.get(createTable);
+    }
 
-public static boolean hasIfExists(Prepared drop) {
-return H2Fields.IF_EXISTS.isSet(drop);
-}
+    public static boolean hasIfExists(Prepared drop) {
+        return H2Fields.IF_EXISTS.isSet(drop);
+    }
 
-public static boolean hasIfNotExists(Prepared create) {
-return H2Fields.IF_NOT_EXISTS.isSet(create);
-}
+    public static boolean hasIfNotExists(Prepared create) {
+        return H2Fields.IF_NOT_EXISTS.isSet(create);
+    }
 
-public static boolean restartsIdentity(Prepared truncate) {
-return H2Fields.RESTART.isSet(truncate);
-}
+    public static boolean restartsIdentity(Prepared truncate) {
+        return H2Fields.RESTART.isSet(truncate);
+    }
 
-public static Schema schema(Prepared schemaCommand) {
-return (Schema) H2Fields.SCHEMA.get(schemaCommand);
-}
+    public static Schema schema(Prepared schemaCommand) {
+        return (Schema) H2Fields.SCHEMA.get(schemaCommand);
+    }
 
-/** The tables of DROP TABLE; null for one that does not exist. */
-public static List<Table> droppedTables(Prepared dropTable) {
-List<Table> tables = new ArrayList<>();
-for (Object name : (List<?>) H2Fields.DROPPED_TABLES.get(dropTable)) {
-Schema schema = (Schema) H2Fields.SCHEMA.get(name);
-tables.add(schema == null ? null : schema.findTableOrView(dropTable.getSession(), (String) H2Fields.TABLE_NAME.get(name)));
-}
-return tables;
-}
+    /** The tables of DROP TABLE; null for one that does not exist. */
+    public static List<Table> droppedTables(Prepared dropTable) {
+        List<Table> tables = new ArrayList<>();
+        for (Object name : (List<?>) H2Fields.DROPPED_TABLES.get(dropTable)) {
+            Schema schema = (Schema) H2Fields.SCHEMA.get(name);
+            tables.add(
+                    schema == null
+                            ? null
+                            : schema.findTableOrView(dropTable.getSession(), (String) H2Fields.TABLE_NAME.get(name)));
+        }
+        return tables;
+    }
 }

@@ -5,7 +5,6 @@ import java.util.List;
 import org.h2.engine.Database;
 import org.h2.message.DbException;
 import org.h2.table.Column;
-import org.h2.table.Table;
 import org.h2.table.TableView;
 import org.h2.value.TypeInfo;
 
@@ -29,7 +28,7 @@ public final class InvalidViews {
         for (TableView view : of(database)) {
             if (H2Fields.VIEW_COLUMNS.get(view) instanceof Column[] named) {
                 try {
-                    H2Methods.SET_COLUMNS.call( view, (Object) Arrays.stream(named)
+                    H2Methods.SET_COLUMNS.call(view, (Object) Arrays.stream(named)
                             .map(column -> new Column(column.getName(), TypeInfo.TYPE_NULL))
                             .toArray(Column[]::new));
                 } catch (DbException e) {

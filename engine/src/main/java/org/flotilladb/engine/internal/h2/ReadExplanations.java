@@ -2,8 +2,8 @@ package org.flotilladb.engine.internal.h2;
 
 import java.util.IdentityHashMap;
 import java.util.Map;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.table.Table;
 
 /**

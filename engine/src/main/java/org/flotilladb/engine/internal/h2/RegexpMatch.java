@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.h2;
 
-import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -18,7 +17,6 @@ import org.h2.value.ValueVarchar;
 
 /** REGEXP_LIKE, REGEXP_REPLACE and REGEXP_SUBSTR, with the arguments, modes and errors of H2. */
 final class RegexpMatch extends CancellableMatch {
-    
 
     private final String name;
 
@@ -124,7 +122,7 @@ final class RegexpMatch extends CancellableMatch {
     }
 
     private static Matcher matcher(SessionLocal session, Value[] arguments, String flags, boolean allowsGlobal) {
-        int bits = (Integer) H2Methods.REGEXP_FLAGS.call( null, flags, allowsGlobal);
+        int bits = (Integer) H2Methods.REGEXP_FLAGS.call(null, flags, allowsGlobal);
         return Pattern.compile(Objects.requireNonNullElse(text(arguments, 1), ""), bits)
                 .matcher(new CheckedText(session, text(arguments, 0)));
     }

@@ -21,7 +21,7 @@ public final class ScriptFile implements AutoCloseable {
         charset = (Charset) H2Fields.SCRIPT_CHARSET.get(command);
         boolean isOpen = false;
         try {
-            H2Methods.OPEN_SCRIPT.call(command,  ScriptDecoder.BYTES);
+            H2Methods.OPEN_SCRIPT.call(command, ScriptDecoder.BYTES);
             reader = new ScriptStatements(ScriptDecoder.decode((Reader) H2Fields.SCRIPT_READER.get(command), charset));
             isOpen = true;
         } catch (IOException e) {
@@ -56,6 +56,4 @@ public final class ScriptFile implements AutoCloseable {
     public void close() {
         H2Methods.CLOSE_SCRIPT.call(command);
     }
-
-    
 }

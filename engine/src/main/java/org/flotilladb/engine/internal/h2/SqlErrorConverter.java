@@ -1,12 +1,11 @@
 package org.flotilladb.engine.internal.h2;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
-
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
@@ -25,8 +24,7 @@ public final class SqlErrorConverter {
         String message = e.kind() == FailureKind.STALE_SCHEMA
                 ? "The catalog was changed by another session (" + e.getMessage() + "): run the transaction again."
                 : e.getMessage();
-        return DbException.convert(
-                new SQLException(message, e.kind().sqlState(), e.errorCode(), e));
+        return DbException.convert(new SQLException(message, e.kind().sqlState(), e.errorCode(), e));
     }
 
     /** The error for an invalid argument of a function. The message states which arguments are valid. */

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.job;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;

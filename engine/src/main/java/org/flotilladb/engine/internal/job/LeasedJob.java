@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.job;
 
-import org.flotilladb.base.FailureKind;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.job.JobRecord.State;
@@ -114,8 +114,7 @@ public final class LeasedJob implements OwnedJob {
         for (long leftNs = durationNs; leftNs > 0; leftNs = endNs - System.nanoTime()) {
             checkRunning();
             if (Thread.currentThread().isInterrupted()) {
-                throw new KeySpaceException(
-                        FailureKind.CANCELLED, "The thread of job " + id + " was interrupted.");
+                throw new KeySpaceException(FailureKind.CANCELLED, "The thread of job " + id + " was interrupted.");
             }
             LockSupport.parkNanos(Math.min(leftNs, CHECK_EVERY_NS));
         }
@@ -182,8 +181,7 @@ public final class LeasedJob implements OwnedJob {
 
     /** Makes the next step fail, because the database is closing. */
     void databaseCloses() {
-        stopWith(new KeySpaceException(
-                FailureKind.CLOSED, "The database was closed before job " + id + " had ended."));
+        stopWith(new KeySpaceException(FailureKind.CLOSED, "The database was closed before job " + id + " had ended."));
     }
 
     // ---- the end ----------------------------------------------------------------------------------------------------

@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.lob;
 
-import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ref.Cleaner;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 

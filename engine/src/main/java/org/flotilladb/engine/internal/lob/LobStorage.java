@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.lob;
 
-import org.flotilladb.base.FailureKind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -163,8 +163,7 @@ public final class LobStorage {
                 () -> autonomous.run(transaction -> put(transaction, lob, table, pending, first, chunks)));
         if (result == ABANDONED) {
             throw new KeySpaceException(
-                    FailureKind.CONFLICT,
-                    "The transaction has lost the lock on a LOB that it writes: run it again.");
+                    FailureKind.CONFLICT, "The transaction has lost the lock on a LOB that it writes: run it again.");
         }
     }
 

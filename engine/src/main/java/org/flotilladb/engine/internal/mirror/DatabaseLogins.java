@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;

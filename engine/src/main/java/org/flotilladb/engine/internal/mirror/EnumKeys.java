@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.base.FailureKind;
 import java.util.Arrays;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.table.EntryIndex;

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
@@ -463,10 +463,8 @@ public final class FlotillaDatabase implements SqlDatabase {
     private CatalogMirror openMirror(SessionUser user, Map<Integer, SequenceBlock> values) throws SQLException {
         statistics.load();
         jobs.lookForSchemaChanges();
-        Predicate<Exception> isTemporary = ConflictBackoff.after(
-                FailureKind.CONFLICT,
-                FailureKind.STALE_SCHEMA,
-                FailureKind.LOCK_TIMEOUT);
+        Predicate<Exception> isTemporary =
+                ConflictBackoff.after(FailureKind.CONFLICT, FailureKind.STALE_SCHEMA, FailureKind.LOCK_TIMEOUT);
         try {
             return ConflictBackoff.repeat(MAX_OPEN_ATTEMPTS, isTemporary, () -> CatalogMirror.open(this, user, values));
         } catch (SQLException e) {

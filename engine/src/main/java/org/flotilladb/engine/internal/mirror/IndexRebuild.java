@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.mirror;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -120,8 +120,7 @@ public final class IndexRebuild {
             if (version != mirror.version()) {
                 mirror.retire();
                 throw new KeySpaceException(
-                        FailureKind.STALE_SCHEMA,
-                        "another session has changed the catalog since this statement began");
+                        FailureKind.STALE_SCHEMA, "another session has changed the catalog since this statement began");
             }
             definition.announce();
             for (KeySpaceTable table : tables()) {

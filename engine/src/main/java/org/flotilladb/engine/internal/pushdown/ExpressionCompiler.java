@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
 import static org.flotilladb.engine.internal.pushdown.RowExpression.condition;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.pushdown.RowExpression.Operator;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -90,9 +90,8 @@ final class ExpressionCompiler {
 
     private RowExpression like(Expression like, int depth) {
         require(H2Expressions.likeType(like) != CompareLike.LikeType.REGEXP, "a regular expression");
-        String escape = like.getSubexpressionCount() > 2
-                ? text(like.getSubexpression(2))
-                : H2Expressions.defaultEscape(like);
+        String escape =
+                like.getSubexpressionCount() > 2 ? text(like.getSubexpression(2)) : H2Expressions.defaultEscape(like);
         String pattern = LikePattern.withStandardEscape(text(like.getSubexpression(1)), escape == null ? "" : escape);
         RowExpression matches = condition(
                 H2Expressions.ignoresCase(like) ? Operator.ILIKE : Operator.LIKE,
@@ -159,7 +158,8 @@ final class ExpressionCompiler {
             return comparison(H2Expressions.compareType(expression), first, operands.get(1));
         }
         if (expression instanceof ConditionAndOr || expression instanceof ConditionAndOrN) {
-            return RowExpression.of(H2Expressions.isAnd(expression) ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
+            return RowExpression.of(
+                    H2Expressions.isAnd(expression) ? Operator.AND : Operator.OR, Value.BOOLEAN, operands);
         }
         if (expression instanceof ConditionNot) {
             return not(first);

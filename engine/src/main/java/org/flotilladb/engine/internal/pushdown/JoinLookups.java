@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -10,6 +9,7 @@ import java.util.Map;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.KeyCodec;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;

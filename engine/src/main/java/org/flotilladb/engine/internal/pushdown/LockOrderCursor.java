@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.base.RowProgram;
+import org.flotilladb.engine.internal.codec.RowWriter;
 import org.h2.value.Value;
 import org.h2.value.ValueNull;
 

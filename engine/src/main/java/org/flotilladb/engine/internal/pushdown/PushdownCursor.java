@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.RestartingCursor;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;

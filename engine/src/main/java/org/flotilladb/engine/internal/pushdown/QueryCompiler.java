@@ -1,7 +1,5 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
-import org.flotilladb.engine.internal.h2.H2Queries;
 import static org.flotilladb.engine.internal.pushdown.UnsupportedProgramException.require;
 
 import java.util.ArrayList;
@@ -10,6 +8,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;

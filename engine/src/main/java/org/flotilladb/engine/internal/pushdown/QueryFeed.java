@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
 import java.util.List;
 import java.util.function.Supplier;
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.Partial;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;

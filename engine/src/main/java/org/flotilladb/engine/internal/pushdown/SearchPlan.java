@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.pushdown;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
-import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.BitSet;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.EntryLayout.Fidelity;
 import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;

@@ -1,9 +1,8 @@
 package org.flotilladb.engine.internal.result;
 
-import org.flotilladb.engine.internal.h2.H2Queries;
-import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.PlanState;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.QueryRunner;
@@ -18,7 +17,6 @@ import org.h2.engine.SessionLocal;
 import org.h2.index.IndexSort;
 import org.h2.index.QueryExpressionIndex;
 import org.h2.result.ResultInterface;
-import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
@@ -107,7 +105,9 @@ public final class LargeResults implements QueryRunner {
         long rowBytes = 0;
         TableFilter filter = query instanceof Select select ? select.getTopTableFilter() : null;
         for (; filter != null; filter = filter.getJoin()) {
-            rowBytes += H2Queries.currentRow(filter) == null ? 0 : H2Queries.currentRow(filter).getMemory();
+            rowBytes += H2Queries.currentRow(filter) == null
+                    ? 0
+                    : H2Queries.currentRow(filter).getMemory();
         }
         return rows > session.getDatabase().getMaxMemoryRows()
                 || HeapShare.of(session).isExceeded(rows, rows * rowBytes);
@@ -115,7 +115,9 @@ public final class LargeResults implements QueryRunner {
 
     private static ResultInterface build(SessionLocal session, Query query, long maxRows) {
         QueryLimits own = QueryLimits.of(query, session);
-        if (own == null || !canBuild(session, query) || (query instanceof Select && H2Queries.jumpsToDistinctValues(query))) {
+        if (own == null
+                || !canBuild(session, query)
+                || (query instanceof Select && H2Queries.jumpsToDistinctValues(query))) {
             return collect(session, query, maxRows);
         }
         QueryLimits limits = new QueryLimits(own.offset(), maxRows > 0 ? Math.min(maxRows, own.fetch()) : own.fetch());
@@ -168,8 +170,8 @@ public final class LargeResults implements QueryRunner {
     /** Runs a SELECT lazily, without the clauses that the builder applies. */
     private static void addRows(Query select, ResultBuilder builder) {
         Runnable endStream = QueryStreams.prepare(select);
-Runnable restoreClauses = H2Queries.removeClauses(select);
-try (ResultInterface rows = select.query(0)) {
+        Runnable restoreClauses = H2Queries.removeClauses(select);
+        try (ResultInterface rows = select.query(0)) {
             boolean needsMore = true;
             while (needsMore && rows.next()) {
                 needsMore = builder.add(rows.currentRow());

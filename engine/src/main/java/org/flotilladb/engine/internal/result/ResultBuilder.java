@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.result;
 
-import org.flotilladb.engine.internal.h2.H2Queries;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.internal.h2.H2Queries;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;

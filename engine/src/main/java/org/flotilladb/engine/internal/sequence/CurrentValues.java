@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.sequence;
 
-import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.h2.engine.SessionLocal;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;

@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.sequence;
 
-import org.flotilladb.base.FailureKind;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;

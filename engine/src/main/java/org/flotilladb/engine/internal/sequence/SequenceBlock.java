@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.sequence;
 
-import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.h2.schema.Sequence;
 

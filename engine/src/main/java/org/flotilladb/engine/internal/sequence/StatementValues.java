@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.sequence;
 
-import org.flotilladb.engine.internal.h2.H2Statements;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.flotilladb.engine.internal.h2.H2Statements;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.flotilladb.engine.internal.table.TakenSequenceValues.Received;

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.util.Optional;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
@@ -12,7 +12,6 @@ import org.flotilladb.engine.internal.session.KnownStatements.Known;
 import org.flotilladb.engine.internal.session.StatementRunner.Batch;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 
 /**

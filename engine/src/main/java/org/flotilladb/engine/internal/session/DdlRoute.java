@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;

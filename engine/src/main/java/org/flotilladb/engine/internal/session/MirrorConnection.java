@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.activity.SessionActivity;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.h2.TransactionModes;

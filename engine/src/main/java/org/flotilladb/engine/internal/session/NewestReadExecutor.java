@@ -1,7 +1,8 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.catalog.NewestReadState.ReadMode;
 import org.flotilladb.engine.internal.h2.QueryRunner;
@@ -13,7 +14,6 @@ import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.engine.internal.h2.H2Sessions;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -9,6 +8,7 @@ import org.flotilladb.engine.MovableSession.KeptState;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 import org.flotilladb.engine.internal.codec.TypedValues;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.sequence.CurrentValues;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
 import org.flotilladb.engine.keyspace.Staleness;

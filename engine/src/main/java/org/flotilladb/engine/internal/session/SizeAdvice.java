@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;

@@ -1,7 +1,8 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.activity.StatementUsage;
@@ -20,7 +21,6 @@ import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -137,8 +137,8 @@ final class StatementLoop<T> {
         /** Null if the attempt takes none. */
         private WriteShortcuts shortcuts;
 
-/** Null if it requests no values of sequences in advance. */
-private EarlyValues early;
+        /** Null if it requests no values of sequences in advance. */
+        private EarlyValues early;
 
         Attempt(boolean single, SessionState state) {
             this.single = single;
@@ -161,126 +161,127 @@ private EarlyValues early;
     }
 
     /** What follows an attempt. */
-private enum Next {
-RETURN,
-THROW,
-/** The statement has turned out to be DDL, or its DDL takes another way. */
-CONTINUE,
-AGAIN_WITHOUT_SHORTCUTS,
-AGAIN_AFTER_CONFLICT,
-/** With a newer catalog, or after the loss of its own lock. */
-AGAIN_FROM_START
-}
+    private enum Next {
+        RETURN,
+        THROW,
+        /** The statement has turned out to be DDL, or its DDL takes another way. */
+        CONTINUE,
+        AGAIN_WITHOUT_SHORTCUTS,
+        AGAIN_AFTER_CONFLICT,
+        /** With a newer catalog, or after the loss of its own lock. */
+        AGAIN_FROM_START
+    }
 
-private record Outcome<T>(Next next, T result, SQLException failure) {
-static <T> Outcome<T> of(T result) {
-return new Outcome<>(Next.RETURN, result, null);
-}
+    private record Outcome<T>(Next next, T result, SQLException failure) {
+        static <T> Outcome<T> of(T result) {
+            return new Outcome<>(Next.RETURN, result, null);
+        }
 
-static <T> Outcome<T> of(Next next, SQLException failure) {
-return new Outcome<>(next, null, failure);
-}
-}
+        static <T> Outcome<T> of(Next next, SQLException failure) {
+            return new Outcome<>(next, null, failure);
+        }
+    }
 
-/** Runs the statement after {@link #describe}. */
-T run() throws SQLException {
-while (true) {
-if (description.has(Trait.PREPARES_COMMIT)) {
-throw SqlErrorConverter.twoPhaseCommit();
-}
-if (needsRoute()) {
-route = new DdlRoute(connection, sql, description);
-}
-if (route != null && route.runsAsJob()) {
-return work.run(ReplacedText.done(0, connection.h2()));
-}
-Attempt attempt = new Attempt(h2().getAutoCommit(), state());
-attempt.pass = enterGate();
-try {
-Outcome<T> outcome = outcomeOf(attempt);
-switch (outcome.next) {
-case RETURN -> {
-return outcome.result;
-}
-case THROW -> throw surfaced(outcome.failure, attempt);
-case CONTINUE -> {}
-case AGAIN_WITHOUT_SHORTCUTS -> giveUpShortcuts(attempt);
-case AGAIN_AFTER_CONFLICT -> takeBack(attempt, true);
-case AGAIN_FROM_START -> takeBack(attempt, false);
-}
-} finally {
-end(attempt);
-}
-}
-}
+    /** Runs the statement after {@link #describe}. */
+    T run() throws SQLException {
+        while (true) {
+            if (description.has(Trait.PREPARES_COMMIT)) {
+                throw SqlErrorConverter.twoPhaseCommit();
+            }
+            if (needsRoute()) {
+                route = new DdlRoute(connection, sql, description);
+            }
+            if (route != null && route.runsAsJob()) {
+                return work.run(ReplacedText.done(0, connection.h2()));
+            }
+            Attempt attempt = new Attempt(h2().getAutoCommit(), state());
+            attempt.pass = enterGate();
+            try {
+                Outcome<T> outcome = outcomeOf(attempt);
+                switch (outcome.next) {
+                    case RETURN -> {
+                        return outcome.result;
+                    }
+                    case THROW -> throw surfaced(outcome.failure, attempt);
+                    case CONTINUE -> {}
+                    case AGAIN_WITHOUT_SHORTCUTS -> giveUpShortcuts(attempt);
+                    case AGAIN_AFTER_CONFLICT -> takeBack(attempt, true);
+                    case AGAIN_FROM_START -> takeBack(attempt, false);
+                }
+            } finally {
+                end(attempt);
+            }
+        }
+    }
 
-/** The errors of the key space arrive as SQLException if they have passed H2, which has then undone the statement. */
-private Outcome<T> outcomeOf(Attempt attempt) throws SQLException {
-try {
-return execute(attempt);
-} catch (SQLException e) {
-return Outcome.of(failsByShortcut(e, attempt) ? Next.AGAIN_WITHOUT_SHORTCUTS : afterFailure(e, attempt), e);
-} catch (KeySpaceException e) {
-SQLException converted = SqlErrorConverter.convert(e).getSQLException();
-return Outcome.of(failsByShortcut(converted, attempt) ? Next.AGAIN_WITHOUT_SHORTCUTS : Next.THROW, converted);
-} catch (DbException | OutOfMemoryError e) {
-return Outcome.of(Next.THROW, DbException.convert(e).getSQLException());
-}
-}
+    /** The errors of the key space arrive as SQLException if they have passed H2, which has then undone the statement. */
+    private Outcome<T> outcomeOf(Attempt attempt) throws SQLException {
+        try {
+            return execute(attempt);
+        } catch (SQLException e) {
+            return Outcome.of(failsByShortcut(e, attempt) ? Next.AGAIN_WITHOUT_SHORTCUTS : afterFailure(e, attempt), e);
+        } catch (KeySpaceException e) {
+            SQLException converted = SqlErrorConverter.convert(e).getSQLException();
+            return Outcome.of(
+                    failsByShortcut(converted, attempt) ? Next.AGAIN_WITHOUT_SHORTCUTS : Next.THROW, converted);
+        } catch (DbException | OutOfMemoryError e) {
+            return Outcome.of(Next.THROW, DbException.convert(e).getSQLException());
+        }
+    }
 
-private Outcome<T> execute(Attempt attempt) throws SQLException {
-Known known = described();
-if (onlyPrepares && runner.newest().isMirrorNewest()) {
-attempt.knowsCatalog = true;
-return Outcome.of(runner.prepare(description, work));
-}
-RemoteReadReason refusal = null;
-if (!onlyPrepares && known.reads() != null && failures == 0 && route == null) {
-NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, keepsMirror, work);
-refusal = local.refusal();
-connection.activity().queried(refusal);
-if (refusal == null) {
-attempt.knowsCatalog = true;
-return Outcome.of(local.result());
-}
-database.keySpace().countRemoteQuery(refusal);
-}
-attempt.early = onlyPrepares ? null : known.values();
-if (attempt.early != null) {
-attempt.early.request(mirror().sequences(), runner.batchItems());
-}
-if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst()) {
-attempt.shortcuts = known.shortcuts();
-}
-if (attempt.shortcuts != null) {
-attempt.shortcuts.allow(state(), h2());
-}
-enterNewestMirror(attempt);
-known = described();
-if (attempt.early != null && known.values() != attempt.early) {
-attempt.early.giveBack();
-}
-return needsRoute() ? Outcome.of(Next.CONTINUE, null) : Outcome.of(runAtTimestamp(known, attempt, refusal));
-}
+    private Outcome<T> execute(Attempt attempt) throws SQLException {
+        Known known = described();
+        if (onlyPrepares && runner.newest().isMirrorNewest()) {
+            attempt.knowsCatalog = true;
+            return Outcome.of(runner.prepare(description, work));
+        }
+        RemoteReadReason refusal = null;
+        if (!onlyPrepares && known.reads() != null && failures == 0 && route == null) {
+            NewestReadExecutor.Outcome<T> local = runner.runOnNewest(known, keepsMirror, work);
+            refusal = local.refusal();
+            connection.activity().queried(refusal);
+            if (refusal == null) {
+                attempt.knowsCatalog = true;
+                return Outcome.of(local.result());
+            }
+            database.keySpace().countRemoteQuery(refusal);
+        }
+        attempt.early = onlyPrepares ? null : known.values();
+        if (attempt.early != null) {
+            attempt.early.request(mirror().sequences(), runner.batchItems());
+        }
+        if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst()) {
+            attempt.shortcuts = known.shortcuts();
+        }
+        if (attempt.shortcuts != null) {
+            attempt.shortcuts.allow(state(), h2());
+        }
+        enterNewestMirror(attempt);
+        known = described();
+        if (attempt.early != null && known.values() != attempt.early) {
+            attempt.early.giveBack();
+        }
+        return needsRoute() ? Outcome.of(Next.CONTINUE, null) : Outcome.of(runAtTimestamp(known, attempt, refusal));
+    }
 
-private void end(Attempt attempt) {
-state().checks().forget();
-if (!state().attemptEnds() || !attempt.knowsCatalog) {
-releaseMirror();
-}
-state().dropPrepared();
-state().pass().passes(null, null);
-connection.statementEnded();
-if (route != null) {
-database.publish(mirror());
-}
-attempt.pass.leave();
-if (attempt.early != null) {
-attempt.early.giveBack();
-}
-}
+    private void end(Attempt attempt) {
+        state().checks().forget();
+        if (!state().attemptEnds() || !attempt.knowsCatalog) {
+            releaseMirror();
+        }
+        state().dropPrepared();
+        state().pass().passes(null, null);
+        connection.statementEnded();
+        if (route != null) {
+            database.publish(mirror());
+        }
+        attempt.pass.leave();
+        if (attempt.early != null) {
+            attempt.early.giveBack();
+        }
+    }
 
-private boolean locksFirst() {
+    private boolean locksFirst() {
         return contended != null && contended.areWorthLocking();
     }
 
@@ -368,25 +369,25 @@ private boolean locksFirst() {
     }
 
     private boolean failsByShortcut(SQLException e, Attempt attempt) throws SQLException {
-if (attempt.shortcuts == null || mirror().closedByH2() || attempt.hasCommitted()) {
-return false;
-}
-state().statementEnds(h2(), false);
-return isDueToShortcut(e);
-}
+        if (attempt.shortcuts == null || mirror().closedByH2() || attempt.hasCommitted()) {
+            return false;
+        }
+        state().statementEnds(h2(), false);
+        return isDueToShortcut(e);
+    }
 
-private void giveUpShortcuts(Attempt attempt) throws SQLException {
-isUnconfirmed = true;
-connection.activity().runsAgain(false);
-attempt.shortcuts.failed();
-runner.takeBack();
-state().locks().contended();
-if (attempt.first) {
-state().startOver(h2());
-}
-}
+    private void giveUpShortcuts(Attempt attempt) throws SQLException {
+        isUnconfirmed = true;
+        connection.activity().runsAgain(false);
+        attempt.shortcuts.failed();
+        runner.takeBack();
+        state().locks().contended();
+        if (attempt.first) {
+            state().startOver(h2());
+        }
+    }
 
-/** H2 may have found an error in rows, or in a catalog, that were outdated. */
+    /** H2 may have found an error in rows, or in a catalog, that were outdated. */
     private boolean isDueToShortcut(SQLException e) throws SQLException {
         FailureKind kind = SqlErrorConverter.kind(e);
         if (kind != null || SqlSession.endsTransaction(e) || SqlErrorConverter.isOutOfMemory(e)) {
@@ -406,7 +407,7 @@ state().startOver(h2());
     }
 
     /** Ends the failed statement, and its transaction if that can begin again. Throws if H2 has closed the mirror. */
-private Next afterFailure(SQLException e, Attempt attempt) throws SQLException {
+    private Next afterFailure(SQLException e, Attempt attempt) throws SQLException {
         SessionState state = attempt.state;
         failures++;
         if (mirror().closedByH2()) {
@@ -423,8 +424,8 @@ private Next afterFailure(SQLException e, Attempt attempt) throws SQLException {
         }
         state().statementEnds(h2(), false);
         if (route != null && route.statement().continuesAfter(e)) {
-return Next.CONTINUE;
-}
+            return Next.CONTINUE;
+        }
         if (!attempt.single
                 && attempt.alone
                 && state.inTransaction()
@@ -440,16 +441,16 @@ return Next.CONTINUE;
         boolean undone = attempt.alone && !state.inTransaction() && !attempt.hasCommitted();
         if (!undone || !canRunAgain(e, attempt.single)) {
             return Next.THROW;
-}
-return SqlErrorConverter.kind(e) == FailureKind.CONFLICT ? Next.AGAIN_AFTER_CONFLICT : Next.AGAIN_FROM_START;
-}
+        }
+        return SqlErrorConverter.kind(e) == FailureKind.CONFLICT ? Next.AGAIN_AFTER_CONFLICT : Next.AGAIN_FROM_START;
+    }
 
-private void takeBack(Attempt attempt, boolean hadConflict) throws SQLException {
-runner.takeBack();
-connection.activity().runsAgain(hadConflict);
-if (hadConflict) {
-attempt.state.locks().contended();
-noteConflict(attempt.keys == null ? null : attempt.keys.footprint());
+    private void takeBack(Attempt attempt, boolean hadConflict) throws SQLException {
+        runner.takeBack();
+        connection.activity().runsAgain(hadConflict);
+        if (hadConflict) {
+            attempt.state.locks().contended();
+            noteConflict(attempt.keys == null ? null : attempt.keys.footprint());
         } else {
             // An attempt with locks could not wait for the DDL statement.
             contended = null;

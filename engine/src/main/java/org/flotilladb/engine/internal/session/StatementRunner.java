@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.session;
 
-import org.flotilladb.base.FailureKind;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.FunctionPath;

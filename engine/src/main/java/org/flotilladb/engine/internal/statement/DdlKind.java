@@ -1,9 +1,8 @@
 package org.flotilladb.engine.internal.statement;
 
-import org.flotilladb.engine.internal.h2.H2Statements;
-import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
+import org.flotilladb.engine.internal.h2.H2Statements;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.AlterTableAddConstraint;
@@ -64,8 +63,7 @@ public enum DdlKind {
             AlterTableDropConstraint.class);
 
     static DdlKind of(DefineCommand statement) {
-        CreateTableData created =
-                statement instanceof CreateTable ? H2Statements.tableData(statement) : null;
+        CreateTableData created = statement instanceof CreateTable ? H2Statements.tableData(statement) : null;
         if (created != null ? createsNoSharedTable(statement, created) : dropsLocalTables(statement)) {
             return LOCAL;
         }
@@ -102,7 +100,7 @@ public enum DdlKind {
             return false;
         }
         for (Table table : H2Statements.droppedTables(statement)) {
-boolean isHarmless = table == null
+            boolean isHarmless = table == null
                     ? H2Statements.hasIfExists(statement)
                     : table.isTemporary() && !table.isGlobalTemporary();
             if (!isHarmless) {

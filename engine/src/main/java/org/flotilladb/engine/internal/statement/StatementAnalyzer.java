@@ -1,7 +1,5 @@
 package org.flotilladb.engine.internal.statement;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
-import org.flotilladb.engine.internal.h2.H2Statements;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -10,6 +8,8 @@ import java.util.Set;
 import org.flotilladb.engine.SqlText;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.h2.H2Statements;
 import org.flotilladb.engine.internal.h2.ScriptFile;
 import org.flotilladb.engine.internal.h2.TemporaryTableCopier;
 import org.flotilladb.engine.internal.statement.StatementDescription.Kind;
@@ -22,7 +22,6 @@ import org.h2.command.ddl.AlterTable;
 import org.h2.command.ddl.AlterTableAlterColumn;
 import org.h2.command.ddl.CreateIndex;
 import org.h2.command.ddl.CreateTable;
-import org.h2.command.ddl.CreateTableData;
 import org.h2.command.ddl.DeallocateProcedure;
 import org.h2.command.ddl.DefineCommand;
 import org.h2.command.ddl.PrepareProcedure;
@@ -145,7 +144,9 @@ public final class StatementAnalyzer {
             return result(Kind.QUERY, List.of());
         }
         if (statement instanceof PrepareProcedure || statement instanceof DeallocateProcedure) {
-            return result(statement instanceof PrepareProcedure ? Kind.PREPARE : Kind.DEALLOCATE, List.of(H2Statements.procedureName(statement)));
+            return result(
+                    statement instanceof PrepareProcedure ? Kind.PREPARE : Kind.DEALLOCATE,
+                    List.of(H2Statements.procedureName(statement)));
         }
         if (ScriptFile.canRead(written)) {
             traits.add(Trait.AUDITED);

@@ -1,12 +1,12 @@
 package org.flotilladb.engine.internal.statement;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.FunctionPath;
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.h2.command.Prepared;

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
@@ -158,8 +158,7 @@ public final class KeyLocks {
         writesByKey = false;
         if (++writtenRows > 1 && newerRowFound && !locksRows(session) && queues) {
             // The first row is newer than the reads of the others. The statement runs again without locks.
-            throw new KeySpaceException(
-                    FailureKind.CONFLICT, "another transaction has changed a row of the statement");
+            throw new KeySpaceException(FailureKind.CONFLICT, "another transaction has changed a row of the statement");
         }
         if (writtenRows > 1) {
             collect(session, row);

@@ -1,7 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -13,7 +14,6 @@ import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 

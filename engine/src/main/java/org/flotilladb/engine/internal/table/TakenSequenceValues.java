@@ -1,11 +1,11 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.engine.internal.h2.H2Expressions;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.internal.codec.KeyCodec;
+import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.h2.expression.SequenceValue;
 import org.h2.result.Row;
 import org.h2.schema.Sequence;

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.table;
 
-import org.flotilladb.base.FailureKind;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.TextOrder;

@@ -1,9 +1,9 @@
 package org.flotilladb.engine.internal.txn;
 
-import org.flotilladb.base.FailureKind;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;

@@ -1,9 +1,10 @@
 package org.flotilladb.engine.internal.txn;
 
-import org.flotilladb.base.FailureKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -24,7 +25,6 @@ import org.flotilladb.engine.internal.statistics.RowCounts;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.Staleness;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionObserver;

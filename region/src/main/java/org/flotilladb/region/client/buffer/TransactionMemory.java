@@ -1,7 +1,7 @@
 package org.flotilladb.region.client.buffer;
 
-import org.flotilladb.base.FailureKind;
 import java.util.concurrent.atomic.AtomicLong;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.common.ClientException;
 
 /**

@@ -1,12 +1,12 @@
 package org.flotilladb.region.client.commit;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.ClusterVersion;

@@ -46,7 +46,6 @@ final class CommitErrors {
         return why.kind() == FailureKind.CONFLICT || why.kind() == FailureKind.LOCK_LOST
                 ? why
                 : new ClientException(
-                        FailureKind.CONFLICT,
-                        "The transaction was not committed, run it again: " + why.getMessage());
+                        FailureKind.CONFLICT, "The transaction was not committed, run it again: " + why.getMessage());
     }
 }

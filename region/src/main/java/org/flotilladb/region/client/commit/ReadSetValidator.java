@@ -1,6 +1,5 @@
 package org.flotilladb.region.client.commit;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.ValidateRequest;

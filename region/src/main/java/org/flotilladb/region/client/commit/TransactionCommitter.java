@@ -1,12 +1,12 @@
 package org.flotilladb.region.client.commit;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.Mutation;

@@ -1,8 +1,8 @@
 package org.flotilladb.region.client.common;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletionException;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 
 /** The failure of a client operation. It has no stack trace, because it often crosses threads. */
@@ -28,7 +28,10 @@ public final class ClientException extends RuntimeException {
 
     /** A failure of the kind READ_AGAIN. */
     public ClientException(RemoteReadReason obstacle) {
-        this(FailureKind.READ_AGAIN, "the newest versions are not served (" + obstacle + "): read at a timestamp", obstacle);
+        this(
+                FailureKind.READ_AGAIN,
+                "the newest versions are not served (" + obstacle + "): read at a timestamp",
+                obstacle);
     }
 
     private ClientException(FailureKind kind, String message, RemoteReadReason obstacle) {

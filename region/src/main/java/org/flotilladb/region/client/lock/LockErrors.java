@@ -1,10 +1,10 @@
 package org.flotilladb.region.client.lock;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Deadlock;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.client.common.ClientException;
@@ -55,7 +55,6 @@ public final class LockErrors {
 
     public static ClientException noResponse() {
         return new ClientException(
-                FailureKind.UNAVAILABLE,
-                "The leader of the Region did not respond to a lock request in time.");
+                FailureKind.UNAVAILABLE, "The leader of the Region did not respond to a lock request in time.");
     }
 }

@@ -1,12 +1,12 @@
 package org.flotilladb.region.client.read;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ConfirmRequest;
 import org.flotilladb.proto.EarlyRead;
 import org.flotilladb.proto.LateTimestampRequest;

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.Context;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KeyValue;
@@ -21,7 +22,6 @@ import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 import org.flotilladb.region.client.routing.ReplicaLatencies;
-import org.flotilladb.base.RemoteReadReason;
 
 /**
  * Reads the newest versions of one Region for one statement, with a single request to the nearest replica and without a

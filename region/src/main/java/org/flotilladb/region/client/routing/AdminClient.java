@@ -1,8 +1,8 @@
 package org.flotilladb.region.client.routing;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.CancelOperatorRequest;
 import org.flotilladb.proto.FindRegionRequest;
 import org.flotilladb.proto.ListOperatorsRequest;
@@ -23,7 +23,6 @@ import org.flotilladb.proto.SetStoreStateRequest;
 import org.flotilladb.proto.SplitAtRequest;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
-import org.flotilladb.region.client.common.ClientException;
 
 /**
  * Admin commands of the Placement Driver: they show the state of the cluster and change it. All requests are idempotent

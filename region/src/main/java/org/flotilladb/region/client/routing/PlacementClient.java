@@ -1,6 +1,5 @@
 package org.flotilladb.region.client.routing;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AllocateIdsRequest;
 import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.ClusterInfoRequest;
@@ -384,8 +384,7 @@ public final class PlacementClient {
                 otherClusterNodes.remove(target);
             }
             if (otherCluster && otherClusterNodes.containsAll(nodes.all())) {
-                result.completeExceptionally(
-                        new ClientException(FailureKind.UNAVAILABLE, sentence(failure.message())));
+                result.completeExceptionally(new ClientException(FailureKind.UNAVAILABLE, sentence(failure.message())));
             } else if (failure.kind() == MessageTransport.Failure.Kind.REFUSED) {
                 result.completeExceptionally(new ClientException(FailureKind.INTERNAL, failure.message()));
             } else if (failure.kind() == MessageTransport.Failure.Kind.CLOSED) {

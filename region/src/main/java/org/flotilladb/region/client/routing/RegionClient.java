@@ -1,6 +1,5 @@
 package org.flotilladb.region.client.routing;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.client.common.ClientEnvironment;
@@ -104,8 +104,8 @@ public final class RegionClient {
     /** Repeats an operation after its Regions have changed. Fails with UNAVAILABLE after the deadline. */
     public <T> CompletableFuture<T> regroup(long deadlineNs, Supplier<CompletableFuture<T>> next) {
         if (environment.clock().nanoTime() > deadlineNs) {
-            return CompletableFuture.failedFuture(new ClientException(
-                    FailureKind.UNAVAILABLE, "the Regions of these keys did not respond in time"));
+            return CompletableFuture.failedFuture(
+                    new ClientException(FailureKind.UNAVAILABLE, "the Regions of these keys did not respond in time"));
         }
         return next.get();
     }

@@ -24,18 +24,18 @@ public final class MemoryLogStore implements LogStore {
     }
 
     /** Returns an independent store with the same logs. */
-public synchronized MemoryLogStore copy() {
-MemoryLogStore copy = new MemoryLogStore(onSync);
-logs.forEach((groupId, log) -> {
-Log same = copy.log(groupId);
-same.hardState = log.hardState;
-same.beginAfter(log.truncatedIndex, log.truncatedTerm);
-same.entries.addAll(log.entries);
-});
-return copy;
-}
+    public synchronized MemoryLogStore copy() {
+        MemoryLogStore copy = new MemoryLogStore(onSync);
+        logs.forEach((groupId, log) -> {
+            Log same = copy.log(groupId);
+            same.hardState = log.hardState;
+            same.beginAfter(log.truncatedIndex, log.truncatedTerm);
+            same.entries.addAll(log.entries);
+        });
+        return copy;
+    }
 
-@Override
+    @Override
     public synchronized List<Long> groups() {
         return List.copyOf(logs.keySet());
     }

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.blocks;
 
-import org.flotilladb.region.store.mvcc.KeyTree;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,6 +10,7 @@ import java.util.function.Predicate;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
 import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.KeyTree;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +40,8 @@ final class BlockCache {
     private final boolean keepsLiveRows;
     private final FailPoints failPoints;
     /** By the start of their blocks. One thread at a time changes them. */
-private volatile KeyTree<BlockSlot> slots = new KeyTree<>();
+    private volatile KeyTree<BlockSlot> slots = new KeyTree<>();
+
     private final SlotQueue probation = new SlotQueue();
     private final SlotQueue proven = new SlotQueue();
 

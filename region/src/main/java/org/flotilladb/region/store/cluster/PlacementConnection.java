@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.cluster;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +38,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.ClusterRecord;
 import org.flotilladb.region.store.common.EventLoop;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
@@ -408,7 +408,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
 
     /** Measures the load for the next heartbeat. */
     public void measureLoad(StoreCounters counters) {
-        load = meter.measure(counters.get(StoreCounter.ONE_PHASE_COMMITS) + counters.get(StoreCounter.TWO_PHASE_COMMITS), loop.queued());
+        load = meter.measure(
+                counters.get(StoreCounter.ONE_PHASE_COMMITS) + counters.get(StoreCounter.TWO_PHASE_COMMITS),
+                loop.queued());
     }
 
     @Override

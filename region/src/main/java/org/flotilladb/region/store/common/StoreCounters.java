@@ -4,9 +4,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import org.flotilladb.proto.CheckVerdict;
 
 /** The counters of a Store since it was opened. Any thread. */
 public final class StoreCounters {

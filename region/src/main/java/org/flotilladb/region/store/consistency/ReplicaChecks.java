@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.consistency;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +21,7 @@ import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.CheckSettings;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.slf4j.Logger;
@@ -158,10 +158,10 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
     private void conclude(RegionPeer peer, ChecksumVerdict comparison, CheckRegionResponse outcome) {
         long regionId = peer.region().getId();
         switch (outcome.getVerdict()) {
-case CHECK_EQUAL, CHECK_SINGLE -> counters.count(StoreCounter.CHECKS_EQUAL);
-case CHECK_INCOMPLETE, CHECK_VOID, UNRECOGNIZED -> counters.count(StoreCounter.CHECKS_UNFINISHED);
-case CHECK_CORRUPT, CHECK_UNDECIDED -> {}
-}
+            case CHECK_EQUAL, CHECK_SINGLE -> counters.count(StoreCounter.CHECKS_EQUAL);
+            case CHECK_INCOMPLETE, CHECK_VOID, UNRECOGNIZED -> counters.count(StoreCounter.CHECKS_UNFINISHED);
+            case CHECK_CORRUPT, CHECK_UNDECIDED -> {}
+        }
         if (outcome.getVerdict() == CheckVerdict.CHECK_UNDECIDED) {
             LOG.error("{}", outcome.getMessage());
             findingsOf(regionId).differAt = outcome.getIndex();

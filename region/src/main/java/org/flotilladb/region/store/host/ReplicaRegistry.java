@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.host;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
@@ -509,10 +509,12 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
         shared.lockAuthority().tick();
         resources
                 .counters()
-                .set(StoreCounter.LAG_ENTRIES, active().stream()
-                        .mapToLong(peer -> peer.group().lagEntries())
-                        .max()
-                        .orElse(0));
+                .set(
+                        StoreCounter.LAG_ENTRIES,
+                        active().stream()
+                                .mapToLong(peer -> peer.group().lagEntries())
+                                .max()
+                                .orElse(0));
         StoreSettings settings = resources.settings();
         hibernation.tick(nowNs, peer -> peer.compact(settings.logs().keepAtRest(), settings.members()));
     }

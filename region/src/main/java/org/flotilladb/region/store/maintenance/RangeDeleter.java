@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.maintenance;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.Arrays;
@@ -15,6 +14,7 @@ import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.cluster.PlacementConnection;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.mvcc.DroppedRange;
 import org.flotilladb.region.store.replica.RegionPeer;

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.maintenance;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.TreeMap;
@@ -19,6 +18,7 @@ import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.host.ReplicaRegistry;
 import org.flotilladb.region.store.mvcc.VersionCollector;

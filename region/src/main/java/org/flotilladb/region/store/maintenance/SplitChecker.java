@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.maintenance;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.replica.RegionLoad;
 import org.flotilladb.region.store.replica.RegionLoad.Size;

@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
  * An immutable map from keys to values: a B+ tree whose changes copy one path. A lookup has a tenth of the cache misses of a skip list.
  */
 public final class KeyTree<V> {
-private static final int MAX_ITEMS = 32;
+    private static final int MAX_ITEMS = 32;
     private static final Node EMPTY = new Node(new byte[0][], new Object[0], new byte[0], new long[0]);
 
     private final Node root;
 
-public KeyTree() {
-this(EMPTY);
-}
+    public KeyTree() {
+        this(EMPTY);
+    }
 
-private KeyTree(Node root) {
-this.root = root;
-}
+    private KeyTree(Node root) {
+        this.root = root;
+    }
 
     /** Immutable. Nodes that become small are not joined. */
     private static final class Node {
@@ -88,11 +88,11 @@ this.root = root;
         }
 
         /**
- * Replaces some items. Returns no node if none is left, and two if they are too many.
- *
- * @param key that of an added value
- */
-Node[] splice(int at, int removed, Object[] added, byte[] key) {
+         * Replaces some items. Returns no node if none is left, and two if they are too many.
+         *
+         * @param key that of an added value
+         */
+        Node[] splice(int at, int removed, Object[] added, byte[] key) {
             int count = items.length - removed + added.length;
             if (count == 0) {
                 return new Node[0];
@@ -123,83 +123,89 @@ Node[] splice(int at, int removed, Object[] added, byte[] key) {
         }
     }
 
-public boolean isEmpty() {
-return root == EMPTY;
-}
+    public boolean isEmpty() {
+        return root == EMPTY;
+    }
 
-/** The value of the last key below this one, or at it. Null is above all keys. */
-public @Nullable V below(byte @Nullable [] key, boolean orEqual) {
-Object item = root;
-while (item instanceof Node node) {
-int count = node.countBelow(key, orEqual);
-item = count == 0 ? null : node.items[count - 1];
-}
-return value(item);
-}
+    /** The value of the last key below this one, or at it. Null is above all keys. */
+    public @Nullable V below(byte @Nullable [] key, boolean orEqual) {
+        Object item = root;
+        while (item instanceof Node node) {
+            int count = node.countBelow(key, orEqual);
+            item = count == 0 ? null : node.items[count - 1];
+        }
+        return value(item);
+    }
 
-/** The value of the first key above this one. */
-public @Nullable V above(byte[] key) {
-Object next = null;
-for (Object item = root; item instanceof Node node; ) {
-int count = node.countBelow(key, true);
-next = count < node.items.length ? node.items[count] : next;
-item = count == 0 ? null : node.items[count - 1];
-}
-while (next instanceof Node node) {
-next = node.items[0];
-}
-return value(next);
-}
+    /** The value of the first key above this one. */
+    public @Nullable V above(byte[] key) {
+        Object next = null;
+        for (Object item = root; item instanceof Node node; ) {
+            int count = node.countBelow(key, true);
+            next = count < node.items.length ? node.items[count] : next;
+            item = count == 0 ? null : node.items[count - 1];
+        }
+        while (next instanceof Node node) {
+            next = node.items[0];
+        }
+        return value(next);
+    }
 
-@SuppressWarnings("unchecked")
-private V value(Object item) {
-return (V) item;
-}
+    @SuppressWarnings("unchecked")
+    private V value(Object item) {
+        return (V) item;
+    }
 
-/** Passes the values of the keys in a span to a visitor, in their order, until it returns false. */
-public void visit(KeySpan span, Predicate<V> visitor) {
-visit(root, span.start(), span.end(), visitor);
-}
+    /** Passes the values of the keys in a span to a visitor, in their order, until it returns false. */
+    public void visit(KeySpan span, Predicate<V> visitor) {
+        visit(root, span.start(), span.end(), visitor);
+    }
 
-/** @param start null if the whole node lies above it; likewise the end */
-private boolean visit(Node node, byte @Nullable [] start, byte @Nullable [] end, Predicate<V> visitor) {
-boolean isLeaf = node == EMPTY || !(node.items[0] instanceof Node);
-int first = start == null ? 0 : isLeaf ? node.countBelow(start, false) : Math.max(0, node.countBelow(start, true) - 1);
-int last = node.countBelow(end, false) - 1;
-for (int at = first; at <= last; at++) {
-Object item = node.items[at];
-boolean continues = isLeaf ? visitor.test(value(item)) : visit((Node) item, at == first ? start : null, at == last ? end : null, visitor);
-if (!continues) {
-return false;
-}
-}
-return true;
-}
+    /** @param start null if the whole node lies above it; likewise the end */
+    private boolean visit(Node node, byte @Nullable [] start, byte @Nullable [] end, Predicate<V> visitor) {
+        boolean isLeaf = node == EMPTY || !(node.items[0] instanceof Node);
+        int first = start == null
+                ? 0
+                : isLeaf ? node.countBelow(start, false) : Math.max(0, node.countBelow(start, true) - 1);
+        int last = node.countBelow(end, false) - 1;
+        for (int at = first; at <= last; at++) {
+            Object item = node.items[at];
+            boolean continues = isLeaf
+                    ? visitor.test(value(item))
+                    : visit((Node) item, at == first ? start : null, at == last ? end : null, visitor);
+            if (!continues) {
+                return false;
+            }
+        }
+        return true;
+    }
 
-/** Adds a key, or replaces its value. */
-public KeyTree<V> with(byte[] key, V value) {
-return changed(key, new Object[] {value});
-}
+    /** Adds a key, or replaces its value. */
+    public KeyTree<V> with(byte[] key, V value) {
+        return changed(key, new Object[] {value});
+    }
 
-public KeyTree<V> without(byte[] key) {
-return changed(key, EMPTY.items);
-}
+    public KeyTree<V> without(byte[] key) {
+        return changed(key, EMPTY.items);
+    }
 
-private KeyTree<V> changed(byte[] key, Object[] values) {
-Node[] nodes = change(root, key, values);
-Node top = nodes.length == 0 ? EMPTY : nodes.length == 1 ? nodes[0] : EMPTY.splice(0, 0, nodes, key)[0];
-while (top.items.length == 1 && top.items[0] instanceof Node only) {
-top = only;
-}
-return new KeyTree<>(top);
-}
+    private KeyTree<V> changed(byte[] key, Object[] values) {
+        Node[] nodes = change(root, key, values);
+        Node top = nodes.length == 0 ? EMPTY : nodes.length == 1 ? nodes[0] : EMPTY.splice(0, 0, nodes, key)[0];
+        while (top.items.length == 1 && top.items[0] instanceof Node only) {
+            top = only;
+        }
+        return new KeyTree<>(top);
+    }
 
-private static Node[] change(Node node, byte[] key, Object[] values) {
-int count = node.countBelow(key, true);
-int at = Math.max(0, count - 1);
-if (node != EMPTY && node.items[at] instanceof Node child) {
-return node.splice(at, 1, change(child, key, values), key);
-}
-return count > 0 && Arrays.equals(node.keys[at], key) ? node.splice(at, 1, values, key) : node.splice(count, 0, values, key);
-}
+    private static Node[] change(Node node, byte[] key, Object[] values) {
+        int count = node.countBelow(key, true);
+        int at = Math.max(0, count - 1);
+        if (node != EMPTY && node.items[at] instanceof Node child) {
+            return node.splice(at, 1, change(child, key, values), key);
+        }
+        return count > 0 && Arrays.equals(node.keys[at], key)
+                ? node.splice(at, 1, values, key)
+                : node.splice(count, 0, values, key);
+    }
 }

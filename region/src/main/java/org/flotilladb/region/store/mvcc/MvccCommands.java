@@ -316,7 +316,7 @@ public final class MvccCommands {
     public static void onePhase(KvReader reader, Mutation mutation, long startTs, long commitTs, Writes writes) {
         byte[] key = mutation.getKey().toByteArray();
         assert commitTs > startTs : "a transaction commits before its start";
-byte[] record = switch (mutation.getKind()) {
+        byte[] record = switch (mutation.getKind()) {
             case PUT, INSERT -> {
                 byte[] value = mutation.getValue().toByteArray();
                 if (value.length > WriteRecord.MAX_INLINE_BYTES) {
@@ -357,7 +357,7 @@ byte[] record = switch (mutation.getKind()) {
                     .build();
         }
         assert lock.startTs() == startTs : "the lock belongs to another transaction";
-if (commitTs < lock.minCommitTs()) {
+        if (commitTs < lock.minCommitTs()) {
             return KeyError.newBuilder()
                     .setCommitTsTooLowMin(lock.minCommitTs())
                     .build();

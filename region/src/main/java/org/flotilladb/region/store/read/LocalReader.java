@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.read;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import org.flotilladb.proto.Mutation;
@@ -12,6 +11,7 @@ import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.common.QuorumCheck;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.KeySpan;

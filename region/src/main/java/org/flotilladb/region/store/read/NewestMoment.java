@@ -1,13 +1,13 @@
 package org.flotilladb.region.store.read;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.List;
+import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.group.LeaseClock.Lease;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
-import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.runtime.StaleReads;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.replica.ReadState;
 import org.jspecify.annotations.Nullable;
@@ -219,10 +219,11 @@ final class NewestMoment {
         if (isStale) {
             store.counters.count(StoreCounter.STALE_READS);
         } else if (state != null) {
-            store.counters.count(state.leads() ? StoreCounter.NEWEST_READS_AT_LEADERS : StoreCounter.NEWEST_READS_AT_REPLICAS);
-if (hasSeveralRegions) {
-store.counters.count(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS);
-}
+            store.counters.count(
+                    state.leads() ? StoreCounter.NEWEST_READS_AT_LEADERS : StoreCounter.NEWEST_READS_AT_REPLICAS);
+            if (hasSeveralRegions) {
+                store.counters.count(StoreCounter.NEWEST_READS_OF_SEVERAL_REGIONS);
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package org.flotilladb.region.store.read;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import org.flotilladb.base.RowProgram;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
 import org.flotilladb.proto.Context;
@@ -14,7 +15,6 @@ import org.flotilladb.proto.ScanRequest;
 import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
-import org.flotilladb.base.RowProgram;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.replica.PeersByKey;
 import org.flotilladb.region.store.replica.RegionPeer;

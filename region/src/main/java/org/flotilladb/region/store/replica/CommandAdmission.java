@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +10,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.CommandExecutor;
 import org.flotilladb.region.store.txn.PendingCommand;

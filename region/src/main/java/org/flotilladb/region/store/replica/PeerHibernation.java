@@ -1,7 +1,7 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.group.RaftGroup;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 
 /**

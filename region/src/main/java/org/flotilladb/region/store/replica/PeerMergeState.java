@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -17,6 +16,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.MergeTransitions;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.txn.LockCopies;
 import org.flotilladb.region.store.txn.PeerFences;

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.txn.CommandLog;
@@ -184,8 +184,8 @@ public final class PendingProposals implements CommandLog {
         }
         RaftGroup group = replica.group();
         assert group.node().isLeader() : group + " has proposed without leading";
-assert open.isEmpty() || open.getLast().index < group.node().lastIndex() : "proposals are out of order";
-open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
+        assert open.isEmpty() || open.getLast().index < group.node().lastIndex() : "proposals are out of order";
+        open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
     }
 
     /** Passes an entry to the Raft group. Returns the error if it is not accepted, or null. */

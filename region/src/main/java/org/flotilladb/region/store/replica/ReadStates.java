@@ -1,8 +1,7 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.mvcc.KeyTree;
-import java.util.Arrays;
 import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.KeyTree;
 
 /**
  * Publishes the {@link ReadState} of all replicas of a Store as one immutable value. A statement finds its Regions while
@@ -18,11 +17,11 @@ public final class ReadStates {
         public static final View EMPTY = new View(new KeyTree<>());
 
         /** By their start keys. */
-private final KeyTree<ReadState> states;
+        private final KeyTree<ReadState> states;
 
-private View(KeyTree<ReadState> states) {
-this.states = states;
-}
+        private View(KeyTree<ReadState> states) {
+            this.states = states;
+        }
 
         public boolean isEmpty() {
             return states.isEmpty();
@@ -42,21 +41,22 @@ this.states = states;
             ReadState found = states.below(span.end(), false);
             return found != null && !found.keys().endsBefore(span) ? found : null;
         }
+    }
 
-        }
-
-public View view() {
+    public View view() {
         return view;
     }
 
     /** Replaces the state of a replica. Null stands for a replica whose rows must not be read. */
     void replace(ReadState before, ReadState now) {
-KeyTree<ReadState> states = view.states;
-if (before != null && (now == null || now.keys() != before.keys())) {
-// The Region of another replica may have taken this start.
-ReadState present = states.below(before.keys().start(), true);
-states = present != null && present.peer() == before.peer() ? states.without(before.keys().start()) : states;
-}
-view = new View(now == null ? states : states.with(now.keys().start(), now));
-}
+        KeyTree<ReadState> states = view.states;
+        if (before != null && (now == null || now.keys() != before.keys())) {
+            // The Region of another replica may have taken this start.
+            ReadState present = states.below(before.keys().start(), true);
+            states = present != null && present.peer() == before.peer()
+                    ? states.without(before.keys().start())
+                    : states;
+        }
+        view = new View(now == null ? states : states.with(now.keys().start(), now));
+    }
 }

@@ -102,9 +102,9 @@ final class ReplicaState {
     /** Replaces the Region's record, also in the data store. */
     void updateRecord(Region next, KvBatch batch) {
         assert next.getId() == region.getId() : "the record belongs to another Region";
-assert next.getEpoch().getRangeVersion() >= region.getEpoch().getRangeVersion() : "the range goes back";
-assert next.getClosedSafePoint() <= next.getSafePoint() : "a safe point is closed before it is set";
-batch.put(Family.META, RegionData.regionKey(next.getId()), next.toByteArray());
+        assert next.getEpoch().getRangeVersion() >= region.getEpoch().getRangeVersion() : "the range goes back";
+        assert next.getClosedSafePoint() <= next.getSafePoint() : "a safe point is closed before it is set";
+        batch.put(Family.META, RegionData.regionKey(next.getId()), next.toByteArray());
         region = next;
     }
 

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.replica;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,6 +10,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.DroppedRangeIndex;
 import org.flotilladb.region.store.mvcc.MvccCommands;

@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.txn;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
@@ -42,6 +41,7 @@ import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.blocks.RowSnapshot;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.LockLister;

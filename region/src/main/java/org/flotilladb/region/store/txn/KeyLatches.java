@@ -1,11 +1,8 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Latches on the keys of proposed entries, held from the checks until the effects of the entry are visible. The loop
@@ -34,12 +31,12 @@ public final class KeyLatches {
     }
 
     private final ConcurrentSkipListMap<byte[], Latch> held = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    
-private Latch find(byte[] key) {
-return held.isEmpty() ? null : held.get(key);
-}
 
-/** Whether an entry that needs the key, exclusively or shared, must wait. */
+    private Latch find(byte[] key) {
+        return held.isEmpty() ? null : held.get(key);
+    }
+
+    /** Whether an entry that needs the key, exclusively or shared, must wait. */
     boolean blocks(byte[] key, boolean shared) {
         Latch latch = find(key);
         return latch != null && (latch.exclusive != null || !shared);
@@ -56,12 +53,12 @@ return held.isEmpty() ? null : held.get(key);
     }
 
     void acquire(List<LatchedKey> keys, Hold hold) {
-keys.forEach(key -> acquire(key.key(), hold, key.shared()));
-}
+        keys.forEach(key -> acquire(key.key(), hold, key.shared()));
+    }
 
-private void acquire(byte[] key, Hold hold, boolean shared) {
-Latch latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
-if (latch == null || latch.exclusive == hold) {
+    private void acquire(byte[] key, Hold hold, boolean shared) {
+        Latch latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
+        if (latch == null || latch.exclusive == hold) {
             return;
         }
         if (!shared || latch.exclusive != null) {
@@ -72,10 +69,10 @@ if (latch == null || latch.exclusive == hold) {
     }
 
     void release(List<LatchedKey> keys) {
-keys.forEach(key -> release(key.key(), key.shared()));
-}
+        keys.forEach(key -> release(key.key(), key.shared()));
+    }
 
-private void release(byte[] key, boolean shared) {
+    private void release(byte[] key, boolean shared) {
         if (!shared) {
             held.remove(key);
             return;
@@ -110,7 +107,7 @@ private void release(byte[] key, boolean shared) {
      */
     public byte[] firstHiding(byte[] start, byte[] end, long readTs, long ownStartTs) {
         byte[] bound = end == null || end.length == 0 ? null : end;
-if (!held.isEmpty()) {
+        if (!held.isEmpty()) {
             for (var entry : (bound == null ? held.tailMap(start) : held.subMap(start, bound)).entrySet()) {
                 if (entry.getValue().hides(readTs, ownStartTs)) {
                     return entry.getKey();
@@ -122,6 +119,5 @@ if (!held.isEmpty()) {
 
     void clear() {
         held.clear();
-        
     }
 }

@@ -3,7 +3,6 @@ package org.flotilladb.region.store.txn;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.flotilladb.proto.Family;

@@ -136,7 +136,7 @@ final class MemoryLocks {
     /** Locks a key that no other transaction holds. The caller {@link LockHolder#extend extends} the holder. */
     RowLock acquire(byte[] key, byte[] primary, long startTs, LockOwner process, LockGrant grant) {
         assert holder(key, startTs) == 0 : "two transactions hold one row lock";
-return locks.computeIfAbsent(key, free -> {
+        return locks.computeIfAbsent(key, free -> {
             LockHolder holder = holders.computeIfAbsent(startTs, start -> new LockHolder(start, primary, process));
             holder.keys.add(key);
             return new RowLock(holder, grant);
@@ -156,7 +156,7 @@ return locks.computeIfAbsent(key, free -> {
         locks.remove(key);
         lock.holder.keys.remove(key);
         lock.holder.copies -= lock.hasCopy ? 1 : 0;
-assert lock.holder.copies >= 0 && lock.holder.copies <= lock.holder.keys.size() : "a copy has no lock";
+        assert lock.holder.copies >= 0 && lock.holder.copies <= lock.holder.keys.size() : "a copy has no lock";
         if (lock.holder.keys.isEmpty()) {
             holders.remove(lock.holder.startTs);
         }

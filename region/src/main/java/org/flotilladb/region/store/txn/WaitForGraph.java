@@ -1,6 +1,5 @@
 package org.flotilladb.region.store.txn;
 
-import org.flotilladb.region.store.common.StoreCounter;
 import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +17,7 @@ import org.flotilladb.proto.LockWaitsResponse;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.FailPoints;
+import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 
 /**

@@ -3,7 +3,6 @@ package org.flotilladb.region.store.mvcc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -20,14 +19,14 @@ class KeyTreeTest {
         TreeMap<byte[], Integer> expected = new TreeMap<>(Arrays::compareUnsigned);
         for (int step = 0; step < STEPS; step++) {
             byte[] key = randomKey();
-            if (random.nextInt(10) < (step < STEPS / 2 ? 9 : 1) ) {
+            if (random.nextInt(10) < (step < STEPS / 2 ? 9 : 1)) {
                 expected.put(key, step);
-index = index.with(key, step);
-} else if (!expected.isEmpty()) {
+                index = index.with(key, step);
+            } else if (!expected.isEmpty()) {
                 byte[] next = expected.ceilingKey(key);
                 byte[] removed = next == null ? key : next;
-expected.remove(removed);
-index = index.without(removed);
+                expected.remove(removed);
+                index = index.without(removed);
             }
             byte[] asked = random.nextBoolean() ? key : randomKey();
             assertEquals(value(expected.floorEntry(asked)), index.below(asked, true));

@@ -1,6 +1,5 @@
 package org.flotilladb.server.node.access;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.net.InetAddress;
 import java.security.MessageDigest;
@@ -15,6 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;

@@ -1,10 +1,10 @@
 package org.flotilladb.server.node.session;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Function;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.session.SqlFailures;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.JobKind;
@@ -83,8 +83,7 @@ final class HostedImport {
                 ByteString checkpoint =
                         client.apply(SessionResponse.newBuilder().setRefusedRows(question));
                 if (checkpoint.isEmpty()) {
-                    throw new KeySpaceException(
-                            FailureKind.REFUSED, "The client does not accept the batch.");
+                    throw new KeySpaceException(FailureKind.REFUSED, "The client does not accept the batch.");
                 }
                 return checkpoint.toByteArray();
             });

@@ -1,6 +1,5 @@
 package org.flotilladb.server.node.session;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -8,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.jdbc.HostedSession;
 import org.flotilladb.driver.session.SqlFailures;
 import org.flotilladb.engine.keyspace.Causes;

@@ -1,6 +1,5 @@
 package org.flotilladb.server.node.session;
 
-import org.flotilladb.base.FailureKind;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.jdbc.HostedSession;
 import org.flotilladb.driver.jdbc.HostedSession.KeyColumns;
 import org.flotilladb.driver.jdbc.HostedSession.UpdateResult;

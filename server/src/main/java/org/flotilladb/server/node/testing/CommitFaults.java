@@ -1,8 +1,8 @@
 package org.flotilladb.server.node.testing;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.driver.keyspace.CommitInterceptor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.jspecify.annotations.Nullable;

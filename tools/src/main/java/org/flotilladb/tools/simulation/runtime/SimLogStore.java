@@ -1,14 +1,13 @@
 package org.flotilladb.tools.simulation.runtime;
 
-import org.flotilladb.region.storage.memory.MemoryLogStore;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.HardState;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.storage.memory.MemoryLogStore;
 
 /**
  * A simulated log disk: a list of batches, synced or not. A crash keeps the synced batches and a random prefix of the
@@ -49,7 +48,7 @@ public final class SimLogStore implements LogStore {
 
     private final FaultCounts faults;
     private final MemoryLogStore durable = new MemoryLogStore();
-private MemoryLogStore live = new MemoryLogStore();
+    private MemoryLogStore live = new MemoryLogStore();
     private final List<Batch> unsynced = new ArrayList<>();
     private Observer observer = NO_OBSERVER;
     private DiskDefect defect;
@@ -103,33 +102,33 @@ private MemoryLogStore live = new MemoryLogStore();
     private void makeDurable(Batch batch) {
         batch.apply(durable, NO_OBSERVER);
         for (Change change : batch.changes) {
-if (change instanceof Appended appended) {
-observer.durable(appended.groupId, appended.entries);
-}
-}
+            if (change instanceof Appended appended) {
+                observer.durable(appended.groupId, appended.entries);
+            }
+        }
     }
 
     @Override
-public List<Long> groups() {
-return live.groups();
-}
+    public List<Long> groups() {
+        return live.groups();
+    }
 
-@Override
-public GroupState load(long groupId) {
-return live.load(groupId);
-}
+    @Override
+    public GroupState load(long groupId) {
+        return live.load(groupId);
+    }
 
-@Override
-public List<Entry> entries(long groupId, long low, long highExclusive, long maxSizeBytes) {
-return live.entries(groupId, low, highExclusive, maxSizeBytes);
-}
+    @Override
+    public List<Entry> entries(long groupId, long low, long highExclusive, long maxSizeBytes) {
+        return live.entries(groupId, low, highExclusive, maxSizeBytes);
+    }
 
-@Override
-public long sizeBytes(long groupId, long low, long highExclusive) {
-return live.sizeBytes(groupId, low, highExclusive);
-}
+    @Override
+    public long sizeBytes(long groupId, long low, long highExclusive) {
+        return live.sizeBytes(groupId, low, highExclusive);
+    }
 
-@Override
+    @Override
     public LogBatch batch() {
         return new Batch();
     }
@@ -145,7 +144,7 @@ return live.sizeBytes(groupId, low, highExclusive);
         }
         boolean crash = crashAtWrite >= 0 && crashAtWrite-- == 0;
         Batch written = (Batch) batch;
-        
+
         written.apply(live, observer);
         unsynced.add(written);
         if (crash) {
@@ -177,73 +176,77 @@ return live.sizeBytes(groupId, low, highExclusive);
     @Override
     public void close() {}
 
-/** One change of one log. */
-private interface Change {
-void addTo(LogBatch batch);
-}
+    /** One change of one log. */
+    private interface Change {
+        void addTo(LogBatch batch);
+    }
 
-private record Appended(long groupId, List<Entry> entries) implements Change {
-@Override
-public void addTo(LogBatch batch) {
-batch.append(groupId, entries);
-}
+    private record Appended(long groupId, List<Entry> entries) implements Change {
+        @Override
+        public void addTo(LogBatch batch) {
+            batch.append(groupId, entries);
+        }
 
-/** The term of the entry before the first one, or -1. */
-long previousTerm(LogStore logs) {
-long index = entries.get(0).index() - 1;
-GroupState state = logs.load(groupId);
-if (state == null || index == state.truncatedIndex()) {
-return state == null ? 0 : state.truncatedTerm();
-}
-return index < state.truncatedIndex() || index > state.lastIndex() ? -1 : logs.entries(groupId, index, index + 1, 0).get(0).term();
-}
-}
+        /** The term of the entry before the first one, or -1. */
+        long previousTerm(LogStore logs) {
+            long index = entries.get(0).index() - 1;
+            GroupState state = logs.load(groupId);
+            if (state == null || index == state.truncatedIndex()) {
+                return state == null ? 0 : state.truncatedTerm();
+            }
+            return index < state.truncatedIndex() || index > state.lastIndex()
+                    ? -1
+                    : logs.entries(groupId, index, index + 1, 0).get(0).term();
+        }
+    }
 
-private final class Batch implements LogBatch {
-private final List<Change> changes = new ArrayList<>();
+    private final class Batch implements LogBatch {
+        private final List<Change> changes = new ArrayList<>();
 
-void apply(LogStore logs, Observer listener) {
-for (Change change : changes) {
-if (change instanceof Appended appended) {
-listener.appended(appended.groupId, appended.entries, appended.previousTerm(logs));
-}
-LogBatch one = logs.batch();
-change.addTo(one);
-logs.write(one, false);
-}
-}
+        void apply(LogStore logs, Observer listener) {
+            for (Change change : changes) {
+                if (change instanceof Appended appended) {
+                    listener.appended(appended.groupId, appended.entries, appended.previousTerm(logs));
+                }
+                LogBatch one = logs.batch();
+                change.addTo(one);
+                logs.write(one, false);
+            }
+        }
 
-@Override
-public void append(long groupId, List<Entry> entries) {
-if (!entries.isEmpty()) {
-changes.add(new Appended(groupId, List.copyOf(entries)));
-}
-}
+        @Override
+        public void append(long groupId, List<Entry> entries) {
+            if (!entries.isEmpty()) {
+                changes.add(new Appended(groupId, List.copyOf(entries)));
+            }
+        }
 
-@Override
-public void setHardState(long groupId, HardState state) {
-HardState stored = defect == DiskDefect.VOTE_FORGOTTEN ? new HardState(state.term(), 0, state.commit(), state.promiseNs()) : state;
-changes.add(batch -> batch.setHardState(groupId, stored));
-}
+        @Override
+        public void setHardState(long groupId, HardState state) {
+            HardState stored = defect == DiskDefect.VOTE_FORGOTTEN
+                    ? new HardState(state.term(), 0, state.commit(), state.promiseNs())
+                    : state;
+            changes.add(batch -> batch.setHardState(groupId, stored));
+        }
 
-@Override
-public void truncate(long groupId, long index, long term) {
-changes.add(batch -> batch.truncate(groupId, index, term));
-}
+        @Override
+        public void truncate(long groupId, long index, long term) {
+            changes.add(batch -> batch.truncate(groupId, index, term));
+        }
 
-@Override
-public void beginAfter(long groupId, long index, long term) {
-changes.add(batch -> batch.beginAfter(groupId, index, term));
-}
+        @Override
+        public void beginAfter(long groupId, long index, long term) {
+            changes.add(batch -> batch.beginAfter(groupId, index, term));
+        }
 
-@Override
-public void delete(long groupId) {
-changes.add(batch -> batch.delete(groupId));
-}
+        @Override
+        public void delete(long groupId) {
+            changes.add(batch -> batch.delete(groupId));
+        }
 
-@Override
-public boolean isEmpty() {
-return changes.isEmpty();
-}
-}
+        @Override
+        public boolean isEmpty() {
+            return changes.isEmpty();
+        }
+    }
 }

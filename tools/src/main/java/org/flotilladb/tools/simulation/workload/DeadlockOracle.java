@@ -1,11 +1,11 @@
 package org.flotilladb.tools.simulation.workload;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;

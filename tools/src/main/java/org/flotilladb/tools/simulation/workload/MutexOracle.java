@@ -1,8 +1,8 @@
 package org.flotilladb.tools.simulation.workload;
 
-import org.flotilladb.base.FailureKind;
 import java.util.Collection;
 import java.util.TreeMap;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
@@ -52,8 +52,7 @@ public final class MutexOracle {
             counts.add("commit refused after a lost lock");
         }
         boolean isWrong = failure != null
-                && (failure.kind() == FailureKind.INTERNAL
-                        || (failure.kind() == FailureKind.LOCK_LOST && !hasFaults));
+                && (failure.kind() == FailureKind.INTERNAL || (failure.kind() == FailureKind.LOCK_LOST && !hasFaults));
         if (isWrong) {
             history.violated("the work under a lock failed with " + failure.getMessage());
         }

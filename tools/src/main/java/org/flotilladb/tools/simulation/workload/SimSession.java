@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation.workload;
 
-import org.flotilladb.base.FailureKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -8,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.IsolationLevel;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;

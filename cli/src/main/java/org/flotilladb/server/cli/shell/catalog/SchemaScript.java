@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /** The definitions for {@code .schema}: the result of H2's SCRIPT without users, rights and hints for H2 itself. */

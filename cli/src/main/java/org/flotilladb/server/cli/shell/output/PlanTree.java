@@ -62,8 +62,7 @@ final class PlanTree {
         int tableAt = -1;
         for (int i = 0; i < tokens.size(); i++) {
             SqlToken token = tokens.get(i);
-            if (token.is("(")
-                    && (tableAt != i - 1 || SqlToken.at(tokens, i + 1).isIn(QUERY_STARTS))) {
+            if (token.is("(") && (tableAt != i - 1 || SqlToken.at(tokens, i + 1).isIn(QUERY_STARTS))) {
                 int end = closing(tokens, i);
                 PlanTree enclosed = query(tokens.subList(i + 1, end));
                 enclosed.isLimited |= SqlToken.at(tokens, i - 1).is("EXISTS");

@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.shell.text.ErrorPlace;
-import org.flotilladb.engine.SqlToken;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,8 +2,8 @@ package org.flotilladb.server.cli.shell.terminal;
 
 import java.util.List;
 import java.util.Locale;
-import org.flotilladb.server.cli.shell.StatementSplitter;
 import org.flotilladb.engine.SqlToken;
+import org.flotilladb.server.cli.shell.StatementSplitter;
 import org.jline.reader.CompletingParsedLine;
 import org.jline.reader.EOFError;
 import org.jline.reader.ParsedLine;

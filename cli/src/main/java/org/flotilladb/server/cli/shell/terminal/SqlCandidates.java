@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.catalog.CatalogObject;
 import org.flotilladb.server.cli.shell.catalog.CatalogReader;
 import org.flotilladb.server.cli.shell.output.ScreenText;
-import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.shell.text.SqlWords;
 import org.jline.reader.Candidate;
 
@@ -174,7 +174,9 @@ final class SqlCandidates {
                 String name = catalog.names().of(SqlToken.at(tokens, nameAt));
                 SqlToken alias = SqlToken.at(
                         tokens, nameAt + (SqlToken.at(tokens, nameAt + 1).is("AS") ? 2 : 1));
-                String key = alias.isName() && !alias.isIn(SqlWords.KEYWORDS) ? catalog.names().of(alias) : name;
+                String key = alias.isName() && !alias.isIn(SqlWords.KEYWORDS)
+                        ? catalog.names().of(alias)
+                        : name;
                 objects.stream()
                         .filter(object ->
                                 object.schema().equals(schema) && object.name().equals(name))

@@ -1,12 +1,12 @@
 package org.flotilladb.server.cli.shell.text;
 
-import org.flotilladb.engine.SqlToken;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 
 /**

@@ -1,10 +1,10 @@
 package org.flotilladb.server.cli.shell.text;
 
-import org.flotilladb.engine.SqlToken;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.SqlNames;
 

@@ -1,6 +1,5 @@
 package org.flotilladb.server.cli.transfer.format;
 
-import org.flotilladb.base.TextEncodings;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.FileInputStream;
@@ -18,6 +17,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
+import org.flotilladb.base.TextEncodings;
 import org.flotilladb.server.cli.common.CliException;
 
 /** The bytes of a file, which can be read repeatedly. Decompresses gzip. */
@@ -79,11 +79,11 @@ public final class SourceFile implements Closeable {
     }
 
     /** Null unless the first bytes show it. */
-Charset markedEncoding() throws IOException {
-return TextEncodings.marked(head().getBytes(StandardCharsets.ISO_8859_1));
-}
+    Charset markedEncoding() throws IOException {
+        return TextEncodings.marked(head().getBytes(StandardCharsets.ISO_8859_1));
+    }
 
-/** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
+    /** For readers of bytes: returns a copy in UTF-8 of a file in UTF-16 or UTF-32, and other files as they are. */
     public SourceFile withAsciiBytes() throws IOException {
         Charset marked = markedEncoding();
         if (marked == null || marked.equals(StandardCharsets.UTF_8)) {
