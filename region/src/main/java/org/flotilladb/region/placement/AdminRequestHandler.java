@@ -72,8 +72,7 @@ final class AdminRequestHandler {
                 response.accept(PlacementResponse.newBuilder()
                         .setListStores(ListStoresResponse.newBuilder()
                                 .addAllStores(storeStatus())
-                                .setSettings(
-                                        PlacementPolicy.of(state.settings()).toSettings())
+                                .setSettings(settingsInEffect())
                                 .setClusterId(state.init().getClusterId())
                                 .setSafePoint(safePoint.get()))
                         .build());
@@ -157,6 +156,13 @@ final class AdminRequestHandler {
         return PlacementResponse.newBuilder().setListRegions(page).build();
     }
 
+    private PlacementSettings settingsInEffect() {
+        PlacementSettings all = PlacementPolicy.of(state.settings()).toSettings();
+        return state.clusterVersion() >= ClusterVersion.LASTING_LOCKS
+                ? all
+                : all.toBuilder().clearLockLeaseMs().build();
+    }
+
     private void set(PlacementSettings wanted, Consumer<PlacementResponse> response, Consumer<PlacementError> failed) {
         String wrong = wanted.hasLockLeaseMs() && state.clusterVersion() < ClusterVersion.LASTING_LOCKS
                 ? "lock_lease_ms needs this release on all nodes: complete the upgrade first"
@@ -168,9 +174,7 @@ final class AdminRequestHandler {
         log.propose(
                 PlacementEntry.newBuilder().setSettings(wanted).build(),
                 () -> response.accept(PlacementResponse.newBuilder()
-                        .setSetSettings(SetSettingsResponse.newBuilder()
-                                .setSettings(
-                                        PlacementPolicy.of(state.settings()).toSettings()))
+                        .setSetSettings(SetSettingsResponse.newBuilder().setSettings(settingsInEffect()))
                         .build()),
                 failed);
     }
