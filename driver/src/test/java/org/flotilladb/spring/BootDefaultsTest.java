@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceProperties;
 
-/** The applications in bundle/src/test/spring-boot test the defaults that need a database. */
+/** The applications in packaging/bundle/src/test/spring-boot test the defaults that need a database. */
 class BootDefaultsTest {
     private static String driverOf(String url, String configuredDriver) {
         DataSourceProperties properties = new DataSourceProperties();

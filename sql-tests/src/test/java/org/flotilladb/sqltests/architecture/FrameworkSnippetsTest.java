@@ -18,7 +18,7 @@ class FrameworkSnippetsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "frameworks.md, bundle/src/test",
+        "frameworks.md, packaging/bundle/src/test",
         "testing.md, integrations/junit/src/test examples/ships-log/src/test",
         "testcontainers.md, integrations/testcontainers/src/test"
     })
