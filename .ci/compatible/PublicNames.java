@@ -8,7 +8,7 @@ import picocli.CommandLine;
 
 /** Prints the public names of the build on the class path, one in a line. The arguments are names of SQL functions. */
 public class PublicNames {
-    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/(raft/)?[^/-]+\\.class");
+    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/(raft/|junit/|testcontainers/)?[^/-]+\\.class");
     private static final Pattern OWN_TYPE = Pattern.compile("org\\.flotilladb\\.([a-z]\\w*\\.)*[A-Z][\\w$]*");
     /** H2's errors for an unknown function and for a wrong number of arguments. */
     private static final Set<Integer> NO_SUCH_FUNCTION = Set.of(90022, 90087, 7001);
@@ -65,6 +65,10 @@ public class PublicNames {
             if (seen.add(type.getName())) {
                 if (isVisible(type.getModifiers())) {
                     System.out.println("type " + type.getName());
+                }
+                // The compiler needs these class files.
+                for (Class<?> needed = type; needed != null; needed = needed.getEnclosingClass()) {
+                    System.out.println("class " + needed.getName());
                 }
                 OWN_TYPE.matcher(signatures(type)).results().forEach(match -> open.add(match.group()));
             }

@@ -1,7 +1,7 @@
 # Shared by .ci/compatibility and .ci/upgrade: a scratch directory, the command line of any build, and a cluster of three
 # nodes. The caller sets first_port.
 scratch=$(mktemp -d)
-jvm=(java -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1)
+jvm=(java -ea:org.flotilladb... -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 addresses=(127.0.0.1:$first_port 127.0.0.1:$((first_port + 1)) 127.0.0.1:$((first_port + 2)))
 nodes=$(IFS=,; echo "${addresses[*]}")
 # The limits are for failures only. A slow machine stays far below them.
