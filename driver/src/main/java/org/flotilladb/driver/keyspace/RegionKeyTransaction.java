@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -249,7 +250,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public KeyCursor scanReferences(byte[] start, byte[] end, byte[] keyPrefix, int limitHint) {
-        return PushdownReads.canScanWithReferenced(transaction, start, end)
+        return PushdownReads.canScanWithReferenced(transaction, start, end) && !Optimization.ROWS_WITH_ENTRIES.isOff()
                 ? new IndexRowsCursor(
                         calls,
                         transaction,

@@ -2,6 +2,7 @@ package org.flotilladb.region.client;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.lock.DeferredCommit;
@@ -86,7 +87,8 @@ public final class NewestReadStatement implements ReadView {
     public boolean beginRemotely(byte[] besideKey) {
         if (!transaction.readCommitted()
                 || client.environment().local() != null
-                || !transaction.client().servesNewest()) {
+                || !transaction.client().servesNewest()
+                || Optimization.REMOTE_NEWEST_READS.isOff()) {
             return false;
         }
         end();

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.ReadRange;
@@ -226,7 +227,10 @@ public final class Transaction {
      * @param readsEarly false if the first read takes the timestamp
      */
     public CompletableFuture<Void> deferTimestamp(boolean readsEarly) {
-        if (!readCommitted || regions.placement().lateTimestampNode() == null || tryReadTs() > 0) {
+        if (!readCommitted
+                || regions.placement().lateTimestampNode() == null
+                || tryReadTs() > 0
+                || Optimization.LATE_TIMESTAMPS.isOff()) {
             return CompletableFuture.completedFuture(null);
         }
         long requestedBy;

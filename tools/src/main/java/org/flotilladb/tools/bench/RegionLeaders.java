@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Makes one node the leader of all Regions, since the speed of an application depends on whether its node leads. */
-final class RegionLeaders {
+public final class RegionLeaders {
     private static final int ATTEMPTS = 30;
     private static final long PAUSE_MS = 500;
 
     private RegionLeaders() {}
 
     /** @param address null leaves the leaders where they are */
-    static void move(Connection connection, String address) throws SQLException, InterruptedException {
+    public static void move(Connection connection, String address) throws SQLException, InterruptedException {
         if (address == null) {
             return;
         }

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.sequence;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.table.TakenSequenceValues;
 import org.flotilladb.engine.internal.table.TakenSequenceValues.Received;
@@ -26,7 +27,9 @@ public final class EarlyValues {
         requestedFrom = sequences;
         expected.forEach((sequence, count) -> {
             long wanted = (long) count * batchItems;
-            if (wanted <= SequenceDemand.MAX_VALUES && sequences.sizes().isOrdered(sequence)) {
+            if (wanted <= SequenceDemand.MAX_VALUES
+                    && sequences.sizes().isOrdered(sequence)
+                    && !Optimization.EARLY_VALUES.isOff()) {
                 Shortcut.EARLY_VALUES.count();
                 requested.put(sequence, sequences.statementValues().requestEarly(sequence, (int) wanted));
             }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.MovableSession;
@@ -238,7 +239,7 @@ public final class FlotillaSession implements MovableSession {
         if (!loop.description().has(Trait.WRITES_PLAINLY)) {
             return Optional.empty();
         }
-        SqlWork<T> withReads = database.keySpace().isOfThisProcess()
+        SqlWork<T> withReads = database.keySpace().isOfThisProcess() || Optimization.BATCH_READS.isOff()
                 ? items
                 : h2 -> state().batchReads().run(() -> items.run(h2));
         return new BatchExecutor(this, runner).run(sql, count, withReads);

@@ -8,6 +8,7 @@ import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
@@ -74,6 +75,7 @@ final class CommitBatcher {
     ByteString bulkPrimary() {
         if (whole == null
                 || buffer.changesCatalog()
+                || Optimization.BULK_COMMIT.isOff()
                 || (whole.size() < MIN_BULK_KEYS
                         && !client.environment().failPoints().hit("each-commit-is-bulk"))) {
             return null;

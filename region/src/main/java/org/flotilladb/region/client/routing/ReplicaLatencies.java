@@ -2,6 +2,7 @@ package org.flotilladb.region.client.routing;
 
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 
@@ -54,9 +55,8 @@ public final class ReplicaLatencies {
             }
         }
         Peer leader = onStore(region, leaderStoreId);
-        return leader == null || 2 * latencyNs(nearest) + minGainNs < latenciesNs.getOrDefault(leaderStoreId, 0L)
-                ? nearest
-                : leader;
+        boolean isFaster = 2 * latencyNs(nearest) + minGainNs < latenciesNs.getOrDefault(leaderStoreId, 0L);
+        return leader == null || (isFaster && !Optimization.NEAREST_REPLICA.isOff()) ? nearest : leader;
     }
 
     private long latencyNs(Peer peer) {

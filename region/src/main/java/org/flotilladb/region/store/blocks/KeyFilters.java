@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.flotilladb.base.Optimization;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -68,7 +69,7 @@ final class KeyFilters {
 
     /** Whether a key has no version in a storage snapshot. That must be older than this call, and contain the write batch. */
     boolean lacks(byte[] key, long batch) {
-        KeyFilter filter = at(key);
+        KeyFilter filter = Optimization.KEY_FILTERS.isOff() ? null : at(key);
         if (filter == null || batch < filter.batch || filter.mayContain(KeyFilter.hash(key))) {
             return false;
         }
@@ -86,6 +87,7 @@ final class KeyFilters {
     /** Notes that a seek has not found a key. After enough of them, the keys around it get a filter. */
     void missed(byte[] key) {
         if (hasRoom()
+                && !Optimization.KEY_FILTERS.isOff()
                 && at(key) == null
                 && credit.updateAndGet(before -> Math.min(before + VERSIONS_PER_SEEK, filterVersions)) > 0
                 && isBuilding.compareAndSet(false, true)) {

@@ -1,0 +1,197 @@
+package org.flotilladb.sqltests.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+import org.flotilladb.base.Optimization;
+import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.ServerNode;
+import org.flotilladb.sqltests.processes.JavaProcess;
+import org.flotilladb.tools.bench.RegionLeaders;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Measures each {@link Optimization} with one session, in short rounds with and without it. All nodes are in this process, so that a
+ * switch reaches them. The first node leads, and the third belongs to an application. {@code flotilla.optimization} selects one.
+ */
+@Tag("figures")
+class OptimizationFigures {
+    private static final int SECONDS = Integer.getInteger("flotilla.seconds", 12);
+    private static final int PAIRS = 41;
+    private static final int ROWS = 20_000;
+
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private final List<String> addresses = new ArrayList<>();
+    private Connection application;
+    private Connection client;
+    private long lastId;
+
+    @TempDir
+    private Path folder;
+
+    @AfterEach
+    void close() throws Exception {
+        Arrays.stream(Optimization.values()).forEach(each -> each.setOff(false));
+        while (!opened.isEmpty()) {
+            opened.pop().close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void measureInCluster(boolean isDistant) throws Exception {
+        System.out.println(isDistant ? "1 ms for a round trip" : "loopback");
+        startCluster(isDistant, isDistant, isDistant);
+        String update = "UPDATE t SET n = n + 1 WHERE id = ?";
+        compare(Optimization.LATE_TIMESTAMPS, application, update, 1, this::anyId);
+        // A single insert has a late timestamp, and so no wait in which it could request its values.
+        compare(Optimization.EARLY_VALUES, application, "INSERT INTO ordered (n) VALUES (?)", 10, this::anyId);
+        compare(Optimization.BULK_COMMIT, client, "INSERT INTO loaded VALUES (?1, MOD(?1, 100))", 1000, () -> ++lastId);
+        compare(Optimization.REMOTE_NEWEST_READS, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
+        compare(Optimization.ROWS_WITH_ENTRIES, client, "SELECT n FROM t WHERE code = ?", 1, this::anyId);
+        compare(Optimization.BATCH_READS, client, update, 20, this::anyId);
+    }
+
+    @Test
+    void measureWithDistantLeaderAndNearFollower() throws Exception {
+        startCluster(true, false, true);
+        compare(Optimization.NEAREST_REPLICA, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
+    }
+
+    /** The filters are inside of a Store, so no distance matters. */
+    @Test
+    void measureMissingKeysInDirectory() throws Exception {
+        Connection file = open("jdbc:flotilla:file:" + folder.resolve("file"));
+        execute(file, "CREATE TABLE scattered (id BIGINT PRIMARY KEY)");
+        try (PreparedStatement insert = file.prepareStatement("INSERT INTO scattered VALUES (?)")) {
+            for (int i = 0; i < 80 * SECONDS; i++) {
+                run(insert, 1000, random::nextLong);
+            }
+        }
+        compare(Optimization.KEY_FILTERS, file, "INSERT INTO scattered VALUES (?)", 1000, random::nextLong);
+    }
+
+    private void startCluster(boolean... isDistant) throws Exception {
+        List<String> listens = ReservedPorts.addresses(3);
+        List<String> links = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            addresses.add(isDistant[i] ? ReservedPorts.address() : listens.get(i));
+            if (isDistant[i]) {
+                links.add((addresses.get(i) + ":" + listens.get(i)).replace("127.0.0.1:", ""));
+            }
+        }
+        if (!links.isEmpty()) {
+            String program = Path.of(System.getProperty("flotilla.root"), ".ci/DelayedLinks.java")
+                    .toString();
+            opened.push(JavaProcess.start(folder, program, links));
+        }
+        for (int i = 0; i < 2; i++) {
+            NodeOptions options = NodeOptions.of(folder.resolve("n" + i), listens.get(i))
+                    .withAdvertise(addresses.get(i))
+                    .withPeers(addresses);
+            opened.push(ServerNode.start(options, failure -> {}, notice -> {}));
+        }
+        String peers = String.join(",", addresses);
+        application = open("jdbc:flotilla:node:" + folder.resolve("n2") + ";LISTEN=" + listens.get(2) + ";ADVERTISE="
+                + addresses.get(2) + ";PEERS=" + peers);
+        client = open("jdbc:flotilla://" + peers + "/main");
+        execute(client, """
+                CALL FLOTILLA_SET_PLACEMENT('balance', 'false');
+                CREATE TABLE t (id INT PRIMARY KEY, code INT UNIQUE, n INT) AS SELECT x, x, 0 FROM SYSTEM_RANGE(1, %d);
+                CREATE TABLE ordered (id BIGINT GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY, n INT);
+                CREATE TABLE loaded (id BIGINT PRIMARY KEY, kind INT);
+                CREATE INDEX ON loaded (kind);
+                CALL FLOTILLA_SPLIT('LOADED', 0); CALL FLOTILLA_SPLIT('LOADED', 1000000000)
+                """.formatted(ROWS));
+        RegionLeaders.move(client, addresses.get(0));
+    }
+
+    private Connection open(String url) throws SQLException {
+        Connection connection = DriverManager.getConnection(url);
+        opened.push(connection);
+        return connection;
+    }
+
+    private long anyId() {
+        return random.nextInt(1, ROWS + 1);
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private static void compare(
+            Optimization optimization, Connection connection, String sql, int batch, LongSupplier parameters)
+            throws SQLException {
+        if (!System.getProperty("flotilla.optimization", optimization.name()).equals(optimization.name())) {
+            return;
+        }
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            double[] ratios = new double[PAIRS];
+            double with = 0;
+            for (int i = 0; i < PAIRS; i++) {
+                optimization.setOff(true);
+                double without = rowsPerSecond(statement, batch, parameters);
+                optimization.setOff(false);
+                with = rowsPerSecond(statement, batch, parameters);
+                ratios[i] = with / without;
+            }
+            // The first half warms the code up.
+            double[] warm = Arrays.stream(ratios, PAIRS / 2, PAIRS).sorted().toArray();
+            System.out.printf(
+                    "%-20s %.2f times the speed without it (median; quartiles %.2f, %.2f), %.0f rows a second%n",
+                    optimization, warm[warm.length / 2], warm[warm.length / 4], warm[3 * warm.length / 4], with);
+        }
+    }
+
+    private static double rowsPerSecond(PreparedStatement statement, int batch, LongSupplier parameters)
+            throws SQLException {
+        long beganNs = System.nanoTime();
+        long rows = 0;
+        do {
+            run(statement, batch, parameters);
+            rows += batch;
+        } while (System.nanoTime() - beganNs < SECONDS * 1_000_000_000L / (2 * PAIRS));
+        return rows * 1e9 / (System.nanoTime() - beganNs);
+    }
+
+    private static void run(PreparedStatement statement, int batch, LongSupplier parameters) throws SQLException {
+        if (batch > 1) {
+            for (int i = 0; i < batch; i++) {
+                statement.setLong(1, parameters.getAsLong());
+                statement.addBatch();
+            }
+            assertEquals(batch, Arrays.stream(statement.executeBatch()).sum());
+            return;
+        }
+        statement.setLong(1, parameters.getAsLong());
+        if (statement.execute()) {
+            try (ResultSet result = statement.getResultSet()) {
+                assertTrue(result.next());
+            }
+        }
+    }
+}
