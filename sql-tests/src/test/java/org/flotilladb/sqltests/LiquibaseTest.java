@@ -52,6 +52,7 @@ class LiquibaseTest {
 
     @Test
     @Timeout(300)
+    @Tag("slow")
     void concurrentMigrationsApplyEachChangeOnce(@TempDir Path folder) throws Exception {
         Files.writeString(folder.resolve("changes.xml"), CHANGES);
         List<JavaProcess> instances = new ArrayList<>();

@@ -25,7 +25,7 @@ class ResourceLeakTest {
     Path directory;
 
     @Test
-    @Tag("process")
+    @Tag("slow")
     void repeatedUseLeaksNoObjects() throws IOException {
         assertNothingLeft(20, 20);
     }

@@ -14,10 +14,12 @@ import org.flotilladb.sqltests.cluster.NodeStatus;
 import org.flotilladb.sqltests.load.CommitLedger;
 import org.flotilladb.sqltests.load.TpcbLoad;
 import org.flotilladb.sqltests.load.TpcbSchema;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The TPC-B load in one process. {@code ClusterTpcbTest} runs it on three. */
+@Tag("heavy")
 class TpcbLoadTest {
 
     private static final int TRANSACTIONS = Integer.getInteger("flotilla.transactions", 1000);

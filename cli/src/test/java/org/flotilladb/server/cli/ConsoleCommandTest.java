@@ -24,6 +24,7 @@ import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.http.HttpPort;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class ConsoleCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void consoleForOtherMachinesNeedsTlsAndTheLoginOfTheDatabase() throws Exception {
         assertEquals(
                 0, CapturedMain.run("certs", folder.toString(), "127.0.0.1,::1").code());
@@ -99,6 +101,7 @@ class ConsoleCommandTest {
     }
 
     @Test
+    @Tag("heavy")
     void httpPortShowsARenewedCertificateToTheNextConnection() throws Exception {
         List<SSLContext> contexts = new ArrayList<>();
         for (String authority : List.of("first", "second")) {

@@ -137,7 +137,7 @@ class MainTest {
     }
 
     @Test
-    @Tag("simulation")
+    @Tag("slow")
     void simulationIsReproducibleBySeed() {
         CapturedMain run = CapturedMain.run("simulate", "--seed", "7");
         assertEquals(0, run.code(), run.err());
@@ -147,6 +147,7 @@ class MainTest {
     }
 
     @Test
+    @Tag("heavy")
     void failedSimulationPrintsCommandToRepeatIt() {
         CapturedMain search = CapturedMain.run("simulate", "--seeds", "5", "--bug", "answered-when-proposed");
         assertEquals(1, search.code(), search.out());

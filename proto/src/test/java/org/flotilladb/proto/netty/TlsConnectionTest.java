@@ -36,6 +36,7 @@ import org.flotilladb.proto.tls.TestAuthority;
 import org.flotilladb.proto.tls.TlsCertificates;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -191,6 +192,7 @@ class TlsConnectionTest {
     }
 
     @Test
+    @Tag("heavy")
     void invalidDataEndsOnlyItsConnection() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         try (NettyServer server = serve(node("localhost", YEAR))) {

@@ -96,7 +96,7 @@ class RaftSimulationTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    @Tag("simulation")
+    @Tag("bugs")
     void invariantsDetectSeededBug(SeededBug bug) {
         for (long seed = 1, tried = 0; tried < BUG_SEEDS; seed++) {
             RaftSimulation simulation = new RaftSimulation(seed, bug);

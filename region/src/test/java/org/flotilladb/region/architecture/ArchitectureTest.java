@@ -14,10 +14,12 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the dependencies between the packages of this module. */
+@Tag("heavy")
 class ArchitectureTest {
     private static final String ROOT = "org.flotilladb.region";
     private static final String ROCKSDB = ROOT + ".storage.rocksdb..";

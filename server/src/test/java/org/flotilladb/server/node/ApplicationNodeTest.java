@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -230,7 +232,7 @@ class ApplicationNodeTest {
         }));
         writer.start();
         // A validation can fail before the node has stopped.
-        while (connection.isValid(60) || answers(connection)) {
+        while (answers(connection) || connection.isValid(60)) {
             LockSupport.parkNanos(10_000_000);
         }
         // An open connection would keep the database open after the test.
@@ -239,8 +241,11 @@ class ApplicationNodeTest {
     }
 
     private static boolean answers(Connection connection) {
-        try {
-            value(connection, "SELECT 1 FROM t WHERE id = 0");
+        try (Statement statement = connection.createStatement()) {
+            // A request to the failing node would wait for the operation timeout.
+            statement.setQueryTimeout(1);
+            return statement.execute("SELECT 1 FROM t WHERE id = 0");
+        } catch (SQLTimeoutException e) {
             return true;
         } catch (SQLException e) {
             return false;

@@ -18,12 +18,14 @@ import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Regions of a growing table split automatically while clients use the table. */
 @Timeout(300)
+@Tag("heavy")
 class AutomaticSplitTest {
     private static final SplitSettings SMALL = SplitSettings.DEFAULT.withMaxBytes(128 << 10);
     private static final int ROWS = 12_000;

@@ -16,6 +16,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.flotilladb.base.ReservedPorts;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +67,7 @@ class DataDirectoryUpgradeTest {
     }
 
     @Test
+    @Tag("heavy")
     void directoryOfKilledServerIsComplete() throws Exception {
         String address = ReservedPorts.address();
         try (ServerNode node =

@@ -211,7 +211,7 @@ class StoppedStoresTest {
     }
 
     @Test
-    @Tag("heavy")
+    @Tag("slow")
     void newConnectionReopensFailedDirectory(@TempDir Path folder) throws Exception {
         Path logs = folder.resolve("one/log");
         Path away = folder.resolve("away");

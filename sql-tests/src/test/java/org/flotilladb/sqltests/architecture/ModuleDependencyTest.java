@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,18 +30,21 @@ import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlToken;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
-/** Checks the dependencies between modules, in their classes and their poms. ARCHITECTURE.md explains them. */
+/** Checks the dependencies between modules and packages, in their classes and their poms. ARCHITECTURE.md explains them. */
+@Tag("heavy")
 class ModuleDependencyTest {
 
-    /** Reading all classes takes seconds, so the tests of this package share them. */
-    static final JavaClasses ALL = new ClassFileImporter()
+    private static final JavaClasses ALL = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("org.flotilladb");
 
     private static final String RAFT = "org.flotilladb.raft..";
@@ -74,6 +80,15 @@ class ModuleDependencyTest {
                 .that(in(module.packages()))
                 .should()
                 .onlyDependOnClassesThat(in(allowed))
+                .check(ALL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"raft", "tools", "proto", "region", "engine", "driver", "server"})
+    void packagesOfAModuleHaveNoCycles(String module) {
+        slices().assignedFrom(new PackagesOf("org.flotilladb." + module))
+                .should()
+                .beFreeOfCycles()
                 .check(ALL);
     }
 
@@ -377,5 +392,21 @@ class ModuleDependencyTest {
 
     private static DescribedPredicate<JavaClass> in(List<String> packages) {
         return resideInAnyPackage(packages.toArray(new String[0]));
+    }
+
+    /** Each package below a root is a slice. */
+    private record PackagesOf(String root) implements SliceAssignment {
+        @Override
+        public SliceIdentifier getIdentifierOf(JavaClass javaClass) {
+            String name = javaClass.getPackageName();
+            return name.equals(root) || name.startsWith(root + ".")
+                    ? SliceIdentifier.of(name)
+                    : SliceIdentifier.ignore();
+        }
+
+        @Override
+        public String getDescription() {
+            return "packages of " + root;
+        }
     }
 }

@@ -1,12 +1,8 @@
 package org.flotilladb.sqltests.architecture;
 
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.library.dependencies.SliceAssignment;
-import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,25 +16,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the dependencies between packages, their marks for NullAway, and names. CONTRIBUTING.md explains the rules. */
+/** Checks the marks of packages for NullAway, names, and tags. CONTRIBUTING.md explains the rules. */
 class StructureTest {
     private static final double MAX_ONE_WORD_NAMES = 0.08;
     private static final Pattern SNAKE_CASE_METHOD = Pattern.compile("^ +void ([a-z]\\w*_\\w*)\\(", Pattern.MULTILINE);
     private static final Pattern TAG = Pattern.compile("@Tag\\(\"(\\w+)\"");
     private static final String GROUPS = "-Dtest.groups='?(\\w+(?: \\| \\w+)*+)[' ;\\n]";
     private static final Pattern WORDS = Pattern.compile("[A-Z][A-Z0-9]*[a-z0-9]*");
-
-    @ParameterizedTest
-    @ValueSource(strings = {"raft", "tools", "proto", "region", "engine", "driver", "server"})
-    void packagesOfAModuleHaveNoCycles(String module) {
-        slices().assignedFrom(new PackagesOf("org.flotilladb." + module))
-                .should()
-                .beFreeOfCycles()
-                .check(ModuleDependencyTest.ALL);
-    }
 
     @Test
     void newPackagesAreNullMarked() throws IOException {
@@ -138,21 +123,5 @@ class StructureTest {
     private static String packageOf(Path folder) {
         String path = folder.toString();
         return path.substring(path.indexOf("java/") + "java/".length()).replace('/', '.');
-    }
-
-    /** Each package below a root is a slice. */
-    private record PackagesOf(String root) implements SliceAssignment {
-        @Override
-        public SliceIdentifier getIdentifierOf(JavaClass javaClass) {
-            String name = javaClass.getPackageName();
-            return name.equals(root) || name.startsWith(root + ".")
-                    ? SliceIdentifier.of(name)
-                    : SliceIdentifier.ignore();
-        }
-
-        @Override
-        public String getDescription() {
-            return "packages of " + root;
-        }
     }
 }

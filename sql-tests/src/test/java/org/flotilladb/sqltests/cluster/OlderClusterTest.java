@@ -30,6 +30,7 @@ import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.server.node.NodeTiming;
 import org.flotilladb.tools.simulation.check.FieldVersions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -42,6 +43,7 @@ class OlderClusterTest {
     /** The versions of the commits 21339fb, 537623e and 71d5b55e. */
     @ParameterizedTest
     @ValueSource(ints = {0, 2, 6})
+    @Tag("heavy")
     void noStatementSendsFieldOfHigherVersion(int version) throws Exception {
         String name = "older" + version;
         String url = "jdbc:flotilla:mem:" + name;

@@ -169,6 +169,7 @@ class SessionsAtNodesTest {
     }
 
     @Test
+    @Tag("heavy")
     void textBeyondLimitsFailsAloneAndLargeValuesTravelInParts() throws Exception {
         start(1, limits -> limits);
         Connection session = connect("NODE");

@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
 import org.flotilladb.base.ReservedPorts;
@@ -63,9 +64,10 @@ class CommandScriptTest {
             Files.createDirectories(path.getParent());
             Files.writeString(path, "");
         }
-        try (OutputStream file = Files.newOutputStream(folder.resolve("empty.jar"));
+        try (OutputStream file = Files.newOutputStream(folder.resolve("cli.jar"));
                 JarOutputStream jar = new JarOutputStream(file)) {
-            jar.finish();
+            // This invalid class ends the training run of the script at once, which would take seconds in each test.
+            jar.putNextEntry(new JarEntry("org/flotilladb/server/cli/StartTraining.class"));
         }
         Files.writeString(folder.resolve("classpath"), JavaProcess.classPath());
         mvn("3.9.9", "");
@@ -246,7 +248,7 @@ class CommandScriptTest {
                 echo 'the build talks'
                 MORE
                 mkdir -p cli/target
-                cp 'FOLDER/empty.jar' cli/target/flotilla-cli-0.1.jar
+                cp 'FOLDER/cli.jar' cli/target/flotilla-cli-0.1.jar
                 cp 'FOLDER/classpath' cli/target/flotilla.classpath
                 """.replace("VERSION", version)
                 .replace("FOLDER", folder.toString())

@@ -20,6 +20,7 @@ import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -72,6 +73,7 @@ class ForeignKeysTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ", "SNAPSHOT", "SERIALIZABLE"})
+    @Tag("heavy")
     void concurrentSessionsLeaveNoOrphans(String level) throws Exception {
         System.out.println("seed " + SEED);
         AtomicReference<Throwable> failure = new AtomicReference<>();

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Rows at the limits of a log entry and of a message. */
 @InBothPlaces
+@Tag("heavy")
 class LargeRowsTest {
     private static final int MIB = 1 << 20;
     private static final String ROW = "A row of the table PUBLIC.T has [0-9,]+ bytes, above the limit of 16 MiB";
@@ -76,7 +77,6 @@ class LargeRowsTest {
     }
 
     @Test
-    @Tag("heavy")
     void rowAndEntryJustBelowLimitsShareTransaction() throws SQLException {
         run("CREATE TABLE k (k VARCHAR UNIQUE)", "CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR)");
         db.setAutoCommit(false);
@@ -125,7 +125,6 @@ class LargeRowsTest {
     }
 
     @Test
-    @Tag("heavy")
     void rowOfManySmallLobsIsReadAsWritten() throws SQLException {
         int count = 70;
         StringBuilder columns = new StringBuilder("c0 BLOB");
@@ -148,7 +147,6 @@ class LargeRowsTest {
     }
 
     @Test
-    @Tag("heavy")
     void jobAndParameterMeetTheSameLimits() throws SQLException {
         run("CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR)", "INSERT INTO t (id) SELECT X FROM SYSTEM_RANGE(1, 3000)");
         try (PreparedStatement update = db.prepareStatement("UPDATE t SET a = ? WHERE id = 1")) {

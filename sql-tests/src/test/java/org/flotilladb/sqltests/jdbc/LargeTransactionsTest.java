@@ -15,6 +15,7 @@ import java.sql.Statement;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory limit of transactions, and rollbacks below it. */
@@ -110,6 +111,7 @@ class LargeTransactionsTest {
     }
 
     @Test
+    @Tag("heavy")
     void insertDoesNotReadItsOwnRows() throws SQLException {
         insert(1, 3000);
         assertEquals(3000, statement.executeUpdate("INSERT INTO t SELECT id + 3000, k - 3000, v FROM t"));

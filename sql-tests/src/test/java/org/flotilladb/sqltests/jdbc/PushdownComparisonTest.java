@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 import org.flotilladb.sqltests.jdbc.GeneratedQueries.Query;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ class PushdownComparisonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"SET COLLATION OFF", "SET COLLATION ENGLISH STRENGTH PRIMARY"})
+    @Tag("heavy")
     void generatedQueriesHaveTheSameResults(String setting, @TempDir Path folder) throws Exception {
         long seed = SEED + setting.length();
         System.out.println("PushdownComparisonTest: -Dflotilla.seed=" + SEED);

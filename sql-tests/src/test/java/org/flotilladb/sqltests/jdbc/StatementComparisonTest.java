@@ -20,6 +20,7 @@ import org.flotilladb.sqltests.SqlPlace;
 import org.flotilladb.sqltests.jdbc.GeneratedStatements.Dimension;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * with the same kind of difference.
  */
 @Timeout(1800)
+@Tag("heavy")
 class StatementComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261226L);
     private static final int RUNS = Integer.getInteger("flotilla.runs", 1);

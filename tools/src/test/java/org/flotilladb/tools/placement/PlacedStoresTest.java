@@ -37,6 +37,7 @@ import org.flotilladb.tools.simulation.runtime.EventHash;
 import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.runtime.SimTime;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Five real Stores in virtual time that execute the decisions of their Placement Driver. */
@@ -250,6 +251,7 @@ class PlacedStoresTest {
     }
 
     @Test
+    @Tag("heavy")
     void largeRegionIsSplitAndBalanced() {
         run(20_000);
         byte[] value = new byte[500];

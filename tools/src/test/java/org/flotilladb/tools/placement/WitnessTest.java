@@ -21,6 +21,7 @@ import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.tools.simulation.FixedStaleness;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,6 +75,7 @@ class WitnessTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Tag("heavy")
     void commitsSurviveCrashesAndPartitionsOfAnyNode(long seed) {
         start(seed);
         List<Integer> committed = new ArrayList<>();

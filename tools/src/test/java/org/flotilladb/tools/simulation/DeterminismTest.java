@@ -28,6 +28,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.BaseStream;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Rejects calls that would make a simulated run depend on more than its seed. The rules hold for the simulator and for all
  * code that it runs. The message of each rule names the replacement.
  */
+@Tag("heavy")
 class DeterminismTest {
     private static final String REGION = "org.flotilladb.region";
     private static final String SIMULATION = "org.flotilladb.tools.simulation";

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * Records what clients of simulated clusters see of lists, and checks the histories. Under all faults and at each
  * isolation level, there must be no anomaly that the level forbids, and SNAPSHOT must show the one that it allows.
  */
-@Tag("simulation")
+@Tag("slow")
 class ListHistoryTest {
     private static final List<ConsistencyLevel> LEVELS =
             List.of(ConsistencyLevel.READ_COMMITTED, ConsistencyLevel.SNAPSHOT, ConsistencyLevel.SERIALIZABLE);

@@ -28,6 +28,7 @@ import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Transactions that wait for each other's locks, on three simulated nodes with leaders on several of them. */
@@ -312,6 +313,7 @@ class LocksScenarioTest {
     }
 
     @Test
+    @Tag("heavy")
     void exclusiveLockIsGrantedDespiteConstantSharedLocks() {
         AtomicBoolean over = new AtomicBoolean();
         for (int i = 0; i < 16; i++) {

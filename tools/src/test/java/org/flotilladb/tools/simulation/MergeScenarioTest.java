@@ -42,12 +42,14 @@ import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Merges two adjacent Regions, step by step, on simulated nodes. */
+@Tag("heavy")
 class MergeScenarioTest {
     private static final long MS = 1_000_000L;
     private static final long LIMIT_MS = 30_000;

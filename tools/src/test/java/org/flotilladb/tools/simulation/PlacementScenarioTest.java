@@ -27,6 +27,7 @@ import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Adds and removes members of the Placement Driver, step by step. */
@@ -119,6 +120,7 @@ class PlacementScenarioTest {
     }
 
     @Test
+    @Tag("heavy")
     void crashDuringSnapshotLeavesOldOrNewState() {
         for (int seed = 1; seed <= SEEDS; seed++) {
             for (int writes = 0; writes < MOST_WRITES; writes++) {

@@ -20,6 +20,7 @@ import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.workload.SessionReads;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -365,6 +366,7 @@ class SeveralRegionsReadScenarioTest extends ReadScenario {
     /** The writer commits to two Regions 100 times a second, beside the rows that the statements read. */
     @ParameterizedTest
     @ValueSource(ints = {1, 64})
+    @Tag("heavy")
     void statementsStayLocalUnderConstantWritesToOtherRows(int regions) {
         formWithAllRules();
         List<byte[]> read =

@@ -117,7 +117,7 @@ class SimulationTest {
 
     /** Runs {@code flotilla.seeds} seeds from {@code flotilla.seed} on, a few of them on RocksDB. */
     @Test
-    @Tag("simulation")
+    @Tag("slow")
     void manySeedsKeepInvariantsAndCoverAllFaults() throws Exception {
         long first = Long.getLong("flotilla.seed", 101);
         long seeds = Long.getLong("flotilla.seeds", 10);

@@ -69,6 +69,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("heavy")
     void directoryReturnsFromAnEncryptedScheduledBackup() throws SQLException {
         String backups = folder.resolve("backups").toString();
         String url = "jdbc:flotilla:file:" + folder.resolve("old/shop") + ";RESTORE_FROM=" + backups;

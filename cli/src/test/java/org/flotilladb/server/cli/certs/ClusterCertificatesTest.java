@@ -39,6 +39,7 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +116,7 @@ class ClusterCertificatesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"db1.example.com", "10.0.0.5", "2001:db8::7", "bücher.example", "localhost", "127.0.0.1", "::1"})
+    @Tag("heavy")
     void tlsHandshakeAcceptsEachNameOfNode(String name) throws Exception {
         issue(365, false, NODE);
         assertEquals("CN=ANN", handshake("client-ANN/client", name));

@@ -25,6 +25,7 @@ import java.util.zip.GZIPOutputStream;
 import org.flotilladb.server.cli.CapturedMain;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -366,6 +367,7 @@ class DumpLoaderTest {
     }
 
     @Test
+    @Tag("heavy")
     void largeTableGetsItsIndexesAfterTheRows() throws Exception {
         StringBuilder dump = new StringBuilder(
                 "CREATE TABLE t (id int PRIMARY KEY, g int, p int REFERENCES t);\nCOPY t FROM stdin;\n");

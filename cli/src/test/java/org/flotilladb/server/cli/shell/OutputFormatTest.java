@@ -240,7 +240,7 @@ class OutputFormatTest {
     }
 
     @Test
-    @Tag("process")
+    @Tag("slow")
     void millionRowsStreamInEachFormatWithSmallHeap(@TempDir Path folder) throws Exception {
         // AUTO is one of TABLE and VERTICAL.
         Set<OutputFormat> formats = EnumSet.complementOf(EnumSet.of(OutputFormat.AUTO));

@@ -16,6 +16,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Properties;
 import org.flotilladb.server.cli.CapturedMain;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -165,6 +166,7 @@ class H2ImportTest extends TransferFixture {
 
     @ParameterizedTest
     @CsvSource({"1.4.200, '', old.mv.db", "1.4.200, ;MV_STORE=FALSE, old.h2.db", "2.1.214, '', old.mv.db"})
+    @Tag("heavy")
     void olderFileImportsWithItsJar(String version, String settings, String name) throws Exception {
         List<String> expected = inOldH2(version, settings, OLD_DATABASE, OLD_QUERY);
         Path file = directory.resolve(name);

@@ -31,7 +31,7 @@ class PlacementEngineTest {
     private static final long MEND_MS = 900_000;
 
     @Test
-    @Tag("simulation")
+    @Tag("slow")
     void clusterStaysAvailableAndBecomesBalanced() {
         long first = Long.getLong("flotilla.seed", 1);
         long seeds = Long.getLong("flotilla.seeds", SEEDS);

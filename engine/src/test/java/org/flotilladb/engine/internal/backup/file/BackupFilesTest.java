@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,6 +87,7 @@ class BackupFilesTest {
     }
 
     @Test
+    @Tag("heavy")
     void encryptedChainNeedsItsPassphraseAndShowsNoValue() throws IOException {
         passphrase = Passphrase.of("caf\u00e9");
         put(600, 2000);
@@ -113,6 +115,7 @@ class BackupFilesTest {
     }
 
     @Test
+    @Tag("heavy")
     void encryptedBackupRejectsChangesWithCorrectChecksums() throws IOException {
         passphrase = Passphrase.of("secret");
         put(600, 2000);
