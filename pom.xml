@@ -45,6 +45,8 @@
     <!-- For the tests of one JVM whose execution mode is CONCURRENT. -->
     <test.threads>2</test.threads>
     <test.mode>same_thread</test.mode>
+    <!-- For the nodes in the JVM of a test. Tests with a tag may have nodes in other processes, and run without it. -->
+    <test.fastTimers>true</test.fastTimers>
 
     <h2.version>2.5.252</h2.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
@@ -88,9 +90,10 @@
 
     <!-- Most tests end before the optimizing compiler (level 4) pays off. Simulations and measurements use it. -->
     <test.compilerLevel>1</test.compilerLevel>
+    <test.simulatorCompilerLevel>1</test.simulatorCompilerLevel>
     <!-- To verify the classes that javac has just written takes a quarter of the start of a JVM. -->
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
-    <test.argLine>${test.verification} -Xmx1500m -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
+    <test.argLine>${test.verification} -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
     <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations</test.excludedGroups>
     <test.groups />
@@ -232,6 +235,7 @@
           <systemPropertyVariables>
             <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
             <flotilla.failPoints>true</flotilla.failPoints>
+            <flotilla.fastTimers>${test.fastTimers}</flotilla.fastTimers>
             <user.timezone>UTC</user.timezone>
           </systemPropertyVariables>
         </configuration>
@@ -313,10 +317,10 @@
       </build>
     </profile>
     <profile>
-      <!-- A test that is selected by name runs whatever its tag is. -->
-      <id>named-tests</id>
+      <!-- A test that is selected by name or by its tag runs. -->
+      <id>tagged-tests</id>
       <activation><property><name>test</name></property></activation>
-      <properties><test.excludedGroups /></properties>
+      <properties><test.excludedGroups /><test.fastTimers>false</test.fastTimers></properties>
     </profile>
   </profiles>
 </project>

@@ -1,8 +1,9 @@
 # Runs the stages of .ci/run and .ci/campaign, counts their tests and prints the summary.
 
 scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
-touch "$scratch/notes" "$scratch/summary" "$scratch/classes"
+background_jobs=()
+trap 'for job in "${background_jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm -rf "$scratch"' EXIT
+touch "$scratch"/{began,notes,summary,classes,methods,times}
 
 # Prints the comment at the beginning of a script.
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$1"; }
@@ -34,6 +35,44 @@ classes() {
   done
 }
 
+# Prints a line for each test of the running stage: seconds, module, Class#method.
+methods() {
+  reports | while read -r report; do
+    [[ $report == ./* ]] || continue
+    class=${report%.xml}
+    sed -n "s|.*<testcase name=\"\([A-Za-z0-9]*\).* time=\"\([0-9.]*\)\".*|\2 ${report%/target/*} ${class##*.}#\1|p" "$report"
+  done
+}
+
+# Runs a function up to its first failing command, and appends the processor time of all that it has started to a file.
+# In a condition bash would not stop the function, so callers switch off errexit and read the exit code.
+timed() { # file, name, function
+  (
+    set +e
+    (set -e; "$3")
+    code=$?
+    times >"$1.$2"
+    awk -F '[ms ]+' -v name="$2" 'NR == 2 { print 60 * ($1 + $3) + $2 + $4, name }' "$1.$2" >>"$1"
+    exit $code
+  )
+}
+
+# Starts a function beside the stages, in a process group that ends with this script.
+start_background() { # function
+  [ ! -e "$scratch/$1.log" ] || return 0
+  touch "$scratch/$1.log"
+  set -m
+  (set +e; timed "$scratch/times" "$1" "$1"; echo $? >"$scratch/$1.code") >"$scratch/$1.log" 2>&1 </dev/null &
+  set +m
+  background_jobs+=($!)
+}
+
+await_background() { # function
+  until [ -s "$scratch/$1.code" ]; do sleep 1; done
+  cat "$scratch/$1.log"
+  return "$(<"$scratch/$1.code")"
+}
+
 # Runs the function of a stage, and sets result to ok or FAILED. A stage that runs tests must run at least one.
 stage() { # name, function
   local begin=$SECONDS run failed skipped
@@ -41,13 +80,13 @@ stage() { # name, function
   result=ok
   touch "$scratch/mark"
   rm -f "$scratch/expects-tests"
-  # In a condition bash would not stop the function at its first failing command.
   set +e
-  (set -e; "$2")
+  FLOTILLA_TEST_TIMES=$scratch/$1.tests timed "$scratch/times" "$1" "$2"
   [ $? = 0 ] || result=FAILED
   set -e
   read -r run failed skipped < <(classes | sed "s/$/ $1/" | tee -a "$scratch/classes" |
     awk '{ run += $2; failed += $3; skipped += $4 } END { print run + 0, failed + 0, skipped + 0 }')
+  methods >>"$scratch/methods"
   if [ -e "$scratch/expects-tests" ] && [ "$run" = 0 ]; then
     echo 'the stage has run no test' >&2
     result=FAILED
@@ -59,7 +98,17 @@ stage() { # name, function
 # Maven compiles only what has changed, so the stages after verify use its classes.
 tests() { # options of Maven
   touch "$scratch/expects-tests"
-  maven test -Dtest.excludedGroups= "$@"
+  maven test -Ptagged-tests "$@"
+}
+
+WRITE_CLASS_PATHS=(dependency:build-classpath -Dmdep.outputFile=target/test.classpath)
+
+# Runs one test without Maven, which needs longer to start than many a test.
+single_test() { # module, Class or Class#method, options of Java
+  local root=$PWD
+  [ "$1/target/test.classpath" -nt "$scratch/began" ] || maven -q test-compile "${WRITE_CLASS_PATHS[@]}"
+  (cd "$1" && java -ea -Xmx1500m -XX:+UseSerialGC -Dflotilla.root="$root" -Dflotilla.failPoints=true -Duser.timezone=UTC "${@:3}" \
+    -cp "target/test-classes:target/classes:$(<target/test.classpath)" org.flotilladb.base.SingleTestRun "$2")
 }
 
 summary() {

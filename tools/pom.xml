@@ -11,6 +11,10 @@
   <name>Flotilla :: tools</name>
   <description>The simulator, recorded histories of clients, and the benchmark. Only the command line uses them.</description>
 
+  <properties>
+    <test.compilerLevel>${test.simulatorCompilerLevel}</test.compilerLevel>
+  </properties>
+
   <dependencies>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-region</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
