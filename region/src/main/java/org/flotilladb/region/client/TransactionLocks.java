@@ -92,7 +92,7 @@ final class TransactionLocks {
         /** Whether the call fails unless all keys are free, and as the statement has read them. */
         private volatile boolean ifUnchanged;
 
-        /** Null unless the lock is one of FOR UPDATE; then who takes it. */
+        /** Null unless the lock is one of FOR UPDATE; then the thread that takes it. */
         private volatile Object guardingThread;
 
         /** Null unless the first request takes the timestamp of the statement. */

@@ -32,7 +32,7 @@ public final class LockGuards {
         private final long startTs;
         private final GuardLocks locks;
 
-        /** Who has taken the locks that have no copy yet. */
+        /** The threads that have taken the locks without a copy. */
         private final List<Object> threads = new ArrayList<>(1);
 
         /** When the oldest lock was taken whose copy is not requested yet, or {@link #NEVER}. */
@@ -56,7 +56,7 @@ public final class LockGuards {
             return startTs;
         }
 
-        /** Notes further locks, and who has taken them. */
+        /** Notes further locks, and the thread that has taken them. */
         public void locked(Object thread) {
             synchronized (LockGuards.this) {
                 uncopiedSinceNs = Math.min(uncopiedSinceNs, clock.nanoTime());
@@ -205,7 +205,7 @@ public final class LockGuards {
      *
      * @param begunAt the {@link #moment} at which the transaction has begun
      * @param own its guard, or null
-     * @param thread who commits
+     * @param thread the one that commits
      */
     public CompletableFuture<List<Long>> forCommit(long begunAt, @Nullable Guard own, Object thread) {
         if (isIdle) {

@@ -20,7 +20,7 @@ public final class MutexOracle {
     private final FaultCounts counts;
     private final boolean hasFaults;
 
-    /** Whoever has the lock and has not begun to end its transaction; null if nobody has. */
+    /** The holder that has not begun to end its transaction; null if there is none. */
     private Transaction holder;
 
     private long attempts;
