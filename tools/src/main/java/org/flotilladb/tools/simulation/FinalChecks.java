@@ -236,7 +236,10 @@ final class FinalChecks {
         for (SimServer server : servers) {
             try (KvCursor cursor = server.data().written().cursor(KvStore.Family.WRITE, new byte[0], null)) {
                 for (boolean more = cursor.seek(new byte[0]); more; more = cursor.next()) {
-                    keys.add(WorkloadKeys.text(MvccKeys.userKey(cursor.key())));
+                    // To resolve the lock of a dead client, these checks lock its key themselves.
+                    if (!WriteRecord.isLock(cursor.value())) {
+                        keys.add(WorkloadKeys.text(MvccKeys.userKey(cursor.key())));
+                    }
                 }
             }
         }
