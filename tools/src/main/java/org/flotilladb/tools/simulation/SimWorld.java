@@ -149,7 +149,7 @@ final class SimWorld {
         if (random.fork("reads at replicas").nextInt(2) == 0) {
             history.onAcknowledged(this::readAtReplicas);
         }
-        lockJudge = new DeadlockOracle(time, history, faults, !kinds.isEmpty());
+        lockJudge = new DeadlockOracle(time, history, faults, this::locksLast);
         mutexJudge = new MutexOracle(history, faults, !kinds.isEmpty());
         int initialMembers = joins ? nodes - 1 : nodes;
         for (int i = 1; i <= initialMembers; i++) {
@@ -539,6 +539,14 @@ final class SimWorld {
     /** Ends the periodic comparison of the replicas. */
     void endComparisons() {
         calm = true;
+    }
+
+    /** A Store hands its locks over only when it has learned of the upgrade. */
+    private boolean locksLast() {
+        return kinds.isEmpty()
+                && servers.stream()
+                        .allMatch(server -> server.store() == null
+                                || server.store().clusterVersion() >= ClusterVersion.LASTING_LOCKS);
     }
 
     private void checkVersion(String from, Envelope message) {

@@ -3,10 +3,10 @@ package org.flotilladb.tools.simulation.workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
@@ -56,6 +56,7 @@ public final class DeadlockOracle {
         private final List<Wait> waits = new ArrayList<>();
         private final List<String> locked = new ArrayList<>();
         private boolean over;
+        private boolean keepsLocks;
 
         private Locker(Transaction transaction, SimNode node) {
             this.transaction = transaction;
@@ -92,15 +93,17 @@ public final class DeadlockOracle {
     private final SimTime time;
     private final SimHistory history;
     private final FaultCounts counts;
-    private final boolean hasFaults;
+    /** Whether a transaction that begins now must keep its locks until it ends. */
+    private final BooleanSupplier locksLast;
+
     private final List<Locker> lockers = new ArrayList<>();
     private final TreeMap<String, Long> added = new TreeMap<>();
     private final TreeMap<String, Long> maybeAdded = new TreeMap<>();
     /** The end of the last fault; {@link Long#MAX_VALUE} during faults. */
     private long noFaultsSinceNs = Long.MAX_VALUE;
 
-    public DeadlockOracle(SimTime time, SimHistory history, FaultCounts counts, boolean hasFaults) {
-        this.hasFaults = hasFaults;
+    public DeadlockOracle(SimTime time, SimHistory history, FaultCounts counts, BooleanSupplier locksLast) {
+        this.locksLast = locksLast;
         this.time = time;
         this.history = history;
         this.counts = counts;
@@ -123,6 +126,7 @@ public final class DeadlockOracle {
     /** @param node the process of the client; the transaction ends with it */
     public Locker begins(Transaction transaction, SimNode node) {
         Locker locker = new Locker(transaction, node);
+        locker.keepsLocks = locksLast.getAsBoolean();
         lockers.add(locker);
         return locker;
     }
@@ -141,9 +145,7 @@ public final class DeadlockOracle {
         wait.untilNs = time.nowNs();
         if (failure == null) {
             Locker other = holder(wait.row);
-            boolean lasts = !hasFaults
-                    && locker.transaction.client().placement().clusterVersion() >= ClusterVersion.LASTING_LOCKS;
-            if (lasts && other != null && !other.transaction.isOver()) {
+            if (other != null && other.keepsLocks && !other.transaction.isOver()) {
                 history.violated(locker + " has got the lock of " + other + " in a run without faults");
             }
             locker.locked.add(wait.row);
