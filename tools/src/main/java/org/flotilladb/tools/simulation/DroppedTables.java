@@ -151,11 +151,6 @@ final class DroppedTables {
         }
     }
 
-    /** Whether no node has any data of dropped tables. */
-    boolean allGone() {
-        return left() == null;
-    }
-
     /** Describes the first remaining key of a dropped table, or null if there is none. */
     String left() {
         for (Table table : dropped) {

@@ -190,11 +190,13 @@ final class FinalChecks {
     /** Requests timestamps, because the safe point moves only while transactions need them. */
     private void awaitDropped() {
         long limit = time.nowNs() + CALM_LIMIT_MS * MS;
-        while (!world.runUntil(time.nowNs() + 500 * MS, tables::allGone)) {
+        // A search after each step would take a third of the whole run.
+        for (String left = tables.left(); left != null; left = tables.left()) {
             if (time.nowNs() > limit) {
-                throw new SimulationFailure(tables.left() + " still exists " + CALM_LIMIT_MS / 1000
+                throw new SimulationFailure(left + " still exists " + CALM_LIMIT_MS / 1000
                         + " s after the drop and all repairs" + world.state());
             }
+            world.runUntil(time.nowNs() + 500 * MS, () -> false);
             read("b");
         }
     }

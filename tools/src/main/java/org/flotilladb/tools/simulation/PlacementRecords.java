@@ -24,11 +24,11 @@ final class PlacementRecords {
     private final TreeMap<Integer, TreeSet<Long>> gone = new TreeMap<>();
 
     /** Checks a node after one of its tasks. */
-    void look(int node, Store store) {
+    void look(int node, Store store, List<PeerView> peers) {
         if (store.storeId() == 0) {
             return;
         }
-        PeerView peer = peer(store);
+        PeerView peer = peer(peers);
         Long before = present.get(node);
         if (before != null && (peer == null || peer.peerId() != before)) {
             gone.computeIfAbsent(node, n -> new TreeSet<>()).add(before);
@@ -53,8 +53,8 @@ final class PlacementRecords {
         }
     }
 
-    private static PeerView peer(Store store) {
-        for (PeerView peer : store.peers()) {
+    private static PeerView peer(List<PeerView> peers) {
+        for (PeerView peer : peers) {
             if (peer.groupId() == PlacementGroup.GROUP_ID) {
                 return peer;
             }
@@ -70,7 +70,7 @@ final class PlacementRecords {
         Region newest = byVersion.lastEntry().getValue();
         int found = 0;
         for (SimServer server : servers) {
-            if (peer(server.store()) != null) {
+            if (peer(server.store().peers()) != null) {
                 Peer member = GroupMembership.onStore(newest, server.storeId());
                 boolean settled = member != null
                         && member.getRole().getNumber() <= PeerRole.LEARNER_VALUE

@@ -228,9 +228,10 @@ final class SimServer {
             if (mine == node && opened.failure() == null) {
                 List<PeerView> peers = opened.peers();
                 world.invariants().look(id, opened.storeId() != 0, peers, logs, seen);
-                world.damage().look(id, opened.corruptRegions(), peers);
-                countQuarantined(opened.corruptRegions());
-                world.placementRecords().look(id, opened);
+                List<Region> corrupt = opened.corruptRegions();
+                world.damage().look(id, corrupt, peers);
+                countQuarantined(corrupt);
+                world.placementRecords().look(id, opened, peers);
             }
         });
         node.run(opened::start);
