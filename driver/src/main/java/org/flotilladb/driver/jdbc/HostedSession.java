@@ -168,7 +168,7 @@ public final class HostedSession implements AutoCloseable {
         KeySpaceException cause =
                 failure instanceof SQLException ? null : Causes.find(failure, KeySpaceException.class);
         if (cause != null) {
-            return new SQLException(cause.getMessage(), cause.kind().sqlState(), cause.errorCode(), cause);
+            return cause.toSqlException();
         }
         return failure instanceof OutOfMemoryError
                 ? new SQLException(

@@ -46,7 +46,7 @@ final class SessionGuard {
         } catch (DbException e) {
             throw e.getSQLException();
         } catch (KeySpaceException e) {
-            throw new SQLException(e.getMessage(), e.kind().sqlState(), e.errorCode(), e);
+            throw e.toSqlException();
         }
     }
 

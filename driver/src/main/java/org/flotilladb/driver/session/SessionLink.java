@@ -504,7 +504,7 @@ final class SessionLink {
         } catch (DbException e) {
             throw e.getSQLException();
         } catch (KeySpaceException e) {
-            throw new SQLException(e.getMessage(), e.kind().sqlState(), e.errorCode(), e);
+            throw e.toSqlException();
         }
         Failure failure = reply.failure();
         if (failure != null && failure.kind() == Failure.Kind.CLOSED) {

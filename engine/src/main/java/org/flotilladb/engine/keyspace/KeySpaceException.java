@@ -1,5 +1,6 @@
 package org.flotilladb.engine.keyspace;
 
+import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.h2.api.ErrorCode;
@@ -67,6 +68,11 @@ public final class KeySpaceException extends RuntimeException {
             case NOT_AUTHENTICATED -> ErrorCode.WRONG_USER_OR_PASSWORD;
             case UNKNOWN_OUTCOME, TOO_LARGE, STALE_SCHEMA, UNCONFIRMED, REFUSED -> 0;
         };
+    }
+
+    /** The error as a user receives it. */
+    public SQLException toSqlException() {
+        return new SQLException(getMessage(), kind.sqlState(), errorCode(), this);
     }
 
     /** Why the statement must read again; null for other kinds than READ_AGAIN. */

@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.jdbc;
 
+import org.junit.jupiter.api.Test;
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -64,10 +65,10 @@ class PushdownComparisonTest {
                 assertSame(queries.nextOnIndex(), remote, remoteOff, memory, memoryOff);
             }
 
-            // The Stores do not know the writes of a transaction.
+            // The Stores do not know the writes of a transaction. No row has a text that equals the new one.
             for (Connection each : List.of(remote.flotilla, remote.h2, memory)) {
                 each.setAutoCommit(false);
-                rows(each, "UPDATE t SET g = k, k = g, s = 'b', n = n + 1, i = id WHERE MOD(id, 7) = 0");
+                rows(each, "UPDATE t SET g = k, k = g, s = 'bb', n = n + 1, i = id WHERE MOD(id, 7) = 0");
                 rows(each, "DELETE FROM t WHERE MOD(id, 11) = 0 OR k = 2");
             }
             for (int i = 0; i < QUERIES / 6; i++) {
@@ -76,6 +77,20 @@ class PushdownComparisonTest {
                 assertSameRows(ofH2, result(remote.flotilla, query), query);
                 assertSameRows(ofH2, result(memory, query), query);
             }
+        }
+    }
+
+    /** The index of H2 keeps the old text. */
+    @Test
+    void indexReturnsTheNewOneOfTwoEqualTexts() throws SQLException {
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:equalTexts")) {
+            rows(connection, "SET COLLATION ENGLISH STRENGTH PRIMARY");
+            rows(connection, "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR)");
+            rows(connection, "CREATE INDEX ON t (s)");
+            rows(connection, "INSERT INTO t VALUES (1, 'B')");
+            rows(connection, "UPDATE t SET s = 'b'");
+
+            assertEquals(List.of("b"), rows(connection, "SELECT s FROM t WHERE s > 'a'"));
         }
     }
 

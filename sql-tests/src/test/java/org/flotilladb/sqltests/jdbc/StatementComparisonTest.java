@@ -187,7 +187,8 @@ class StatementComparisonTest {
                 }
                 String repair = GeneratedStatements.repairOfH2(step.sql, expected);
                 if (repair != null) {
-                    h2.outcome(step.session, repair);
+                    // In another session, because a DDL statement that has found nothing to do has not committed.
+                    h2.outcome(2, repair);
                 }
                 String found = ours.outcome(step.session, varies ? step.varied : step.sql);
                 if (!expected.equals(found)) {
