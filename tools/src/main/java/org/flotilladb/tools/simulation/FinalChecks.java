@@ -155,7 +155,8 @@ final class FinalChecks {
             }
             if (time.nowNs() > limit) {
                 throw new SimulationFailure("no transfer from branch " + branch + " succeeds within "
-                        + CALM_LIMIT_MS / 1000 + " s after all repairs");
+                        + CALM_LIMIT_MS / 1000 + " s after all repairs: "
+                        + history.ops().get(history.ops().size() - 1) + world.state());
             }
         }
     }

@@ -46,7 +46,7 @@ final class SimServer {
     private final RandomSource random;
     private SimNode node;
     private Store store;
-    private SimulationFailure blocksFailure;
+    private SimulationFailure deferredFailure;
     /** Whether the node is an initial member. Otherwise it joins the cluster. */
     private final boolean initialMember;
     /** The highest cluster version that the first incarnation knows. The next one is upgraded. */
@@ -186,9 +186,13 @@ final class SimServer {
         return new BlockSettings(heap, 4, 512, new BlockComparison(this::blocksDiffer));
     }
 
-    /** A Store answers a request that throws an exception with an error, so the failure is thrown after the task. */
     private void blocksDiffer(String how) {
-        blocksFailure = blocksFailure == null ? new SimulationFailure("node " + id + ": " + how) : blocksFailure;
+        deferFailure(new SimulationFailure("node " + id + ": " + how));
+    }
+
+    /** Code that calls a Store may catch an exception, so the failure is thrown after the task. */
+    private void deferFailure(SimulationFailure failure) {
+        deferredFailure = deferredFailure == null ? failure : deferredFailure;
     }
 
     private void open(RandomSource life, FailPoints failPoints) {
@@ -222,8 +226,8 @@ final class SimServer {
         world.network().register(address, node, opened);
         SimNode mine = node;
         node.afterEachTask(() -> {
-            if (blocksFailure != null) {
-                throw blocksFailure;
+            if (deferredFailure != null) {
+                throw deferredFailure;
             }
             if (mine == node && opened.failure() == null) {
                 List<PeerView> peers = opened.peers();
@@ -256,6 +260,9 @@ final class SimServer {
 
     /** Called when the Store stops after an error, which ends the process. */
     private void stopped(RuntimeException cause) {
+        if (cause.getCause() instanceof SimCrash) {
+            return;
+        }
         if (cause instanceof StorageException lost && lost.kind() == StorageException.Kind.DAMAGED_ROWS) {
             // The other replicas need this one, so an administrator restores the directory.
             world.faults().add("Store stopped by a damaged row");
@@ -265,7 +272,8 @@ final class SimServer {
             return;
         }
         if (!(cause instanceof StorageException failed) || failed.kind() != StorageException.Kind.IO) {
-            throw new SimulationFailure("the Store of node " + id + " has stopped: " + cause, cause);
+            deferFailure(new SimulationFailure("the Store of node " + id + " has stopped: " + cause, cause));
+            return;
         }
         crash();
         restartLater(RESTART_AFTER_NS);

@@ -1,7 +1,9 @@
 package org.flotilladb.tools.simulation;
 
+import java.util.concurrent.ExecutionException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -29,6 +31,8 @@ class SimulationTest {
     private static final int SEEDS_FOR_ALL = 500;
     /** Such runs take more than half a minute. */
     private static final int ON_ROCKS_EACH = 200;
+
+    private static final int MAX_FAILURES = 10;
 
     /**
      * Events that a long search must have caused. Lost messages, lost bytes and late timers alone are not sufficient.
@@ -135,7 +139,7 @@ class SimulationTest {
         }
     }
 
-    /** Uses all processors, and reports the failure of the lowest seed. */
+    /** Uses all processors. A failure does not end the search, so that one long run shows all faults. */
     private static void simulate(long first, long seeds, Totals totals) throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
         try {
@@ -144,8 +148,17 @@ class SimulationTest {
                     .map(settings -> pool.submit(() ->
                             settings.seed() % ON_ROCKS_EACH == 0 ? onRocks(settings) : SimulationRunner.run(settings)))
                     .toList();
-            for (Future<SimulationReport> run : runs) {
-                totals.add(run.get());
+            List<Throwable> failures = new ArrayList<>();
+            for (int i = 0; i < runs.size() && failures.size() < MAX_FAILURES; i++) {
+                try {
+                    totals.add(runs.get(i).get());
+                } catch (ExecutionException e) {
+                    System.out.println(e.getCause().getMessage());
+                    failures.add(e.getCause());
+                }
+            }
+            if (!failures.isEmpty()) {
+                fail(failures.size() + " failed, the first: " + failures.get(0).getMessage(), failures.get(0));
             }
         } finally {
             pool.shutdownNow();

@@ -85,6 +85,10 @@ final class ServingState {
     }
 
     private void start(long term, long freshTs) {
+        if (replica.removed || replica.quarantined) {
+            // That has happened while the timestamp was on its way. The log of a removed peer is deleted.
+            return;
+        }
         // A second timestamp of the same term is ignored: the reader already depends on the first one.
         if (replica.node().isLeader() && replica.node().term() == term && replica.serveTerm != term) {
             txn.start(freshTs, term, replica.node().termOf(replica.node().termStartIndex() - 1));
