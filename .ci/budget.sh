@@ -48,14 +48,16 @@ check_shares() { # slowdown
 
 # A test that waits uses no processor. Other tests may have slowed it down, so it gets a second run alone.
 check_long_tests() { # slowdown
-  local limit module test begin
-  limit=$(awk "BEGIN { print int($TEST_LIMIT_SECONDS * $1) }")
+  local module test begin seconds
+  again() { single_test "$module" "$test" </dev/null; }
   while read -r module test; do
     ! grep -qx "long $test" .ci/budget || continue
     begin=$SECONDS
-    single_test "$module" "$test" </dev/null
-    [ $((SECONDS - begin)) -le "$limit" ] || { echo "$test takes $((SECONDS - begin)) s, and the limit is $limit s"; return 1; }
-  done < <(awk -v limit="$limit" '$1 > limit { print $2, $3 }' "$scratch/methods" | sort -u)
+    timed "$scratch/again" again again
+    # A slow machine prolongs only the part in which the test computes.
+    seconds=$(awk -v all=$((SECONDS - begin)) -v slowdown="$1" '{ used = $1 < all ? $1 : all } END { print int(all - used + used / slowdown) }' "$scratch/again")
+    [ "$seconds" -le $TEST_LIMIT_SECONDS ] || { echo "$test takes $seconds s, and the limit is $TEST_LIMIT_SECONDS s"; return 1; }
+  done < <(awk -v limit=$TEST_LIMIT_SECONDS '$1 > limit { print $2, $3 }' "$scratch/methods" | sort -u)
 }
 
 run_budget() {

@@ -12,6 +12,9 @@
   <description>The simulator, recorded histories of clients, and the benchmark. Only the command line uses them.</description>
 
   <properties>
+    <!-- A second JVM would compile the same code again. -->
+    <test.forks>1</test.forks>
+    <test.mode>concurrent</test.mode>
     <test.compilerLevel>${test.simulatorCompilerLevel}</test.compilerLevel>
   </properties>
 

@@ -3,9 +3,11 @@ package org.flotilladb.sqltests;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.flotilladb.sqltests.scripts.ScriptResult;
+import org.flotilladb.sqltests.scripts.SqlScript;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,10 +28,17 @@ class H2ScriptsTest {
             System.out.println("H2's scripts are not here; -Dflotilla.conformance.h2=DIR names their folder. Skipped.");
         }
         Assumptions.assumeTrue(folder.isPresent(), "H2's scripts are not here");
-        List<ScriptResult> plain =
-                new H2ScriptRunner(H2ScriptRunner.PLAIN_H2, H2ScriptRunner.H2_DRIVER, folder.get()).run("");
         List<ScriptResult> ours =
                 new H2ScriptRunner(H2ScriptRunner.OURS, H2ScriptRunner.OUR_DRIVER, folder.get()).run("");
+        H2ScriptRunner h2 = new H2ScriptRunner(H2ScriptRunner.PLAIN_H2, H2ScriptRunner.H2_DRIVER, folder.get());
+        List<ScriptResult> plain = new ArrayList<>();
+        for (ScriptResult file : ours) {
+            // H2 cannot pass more of a file that has passed whole.
+            plain.add(
+                    file.passed() == file.statements()
+                            ? file
+                            : h2.run(SqlScript.read(folder.get().resolve(file.name()), file.name())));
+        }
         double share = H2ScriptRunner.printTable(ours, plain, System.out);
         long statements = plain.stream().mapToLong(ScriptResult::statements).sum();
         long passedPlain = plain.stream().mapToLong(ScriptResult::passed).sum();

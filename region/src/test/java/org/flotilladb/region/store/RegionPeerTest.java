@@ -2,6 +2,7 @@ package org.flotilladb.region.store;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -172,6 +173,16 @@ class RegionPeerTest {
                         peer.region().getEpoch().toBuilder().setConfVersion(0).build());
         assertTrue(requestSplit().get(0).getError().hasBusy());
         split();
+    }
+
+    @Test
+    void leaderThatIsRemovedBeforeItsTimestampArrivesDoesNotServe() {
+        elect();
+        peer.remove(REGION, 0, 0, blocks.batch());
+
+        context.asksForTimestamp.accept(100);
+
+        assertFalse(peer.serving());
     }
 
     @Test

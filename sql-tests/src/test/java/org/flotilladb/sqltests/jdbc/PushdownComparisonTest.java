@@ -1,6 +1,5 @@
 package org.flotilladb.sqltests.jdbc;
 
-import org.junit.jupiter.api.Test;
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.StringJoiner;
 import org.flotilladb.sqltests.jdbc.GeneratedQueries.Query;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

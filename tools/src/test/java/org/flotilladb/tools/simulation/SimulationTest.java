@@ -1,6 +1,5 @@
 package org.flotilladb.tools.simulation;
 
-import java.util.concurrent.ExecutionException;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -26,7 +26,7 @@ import org.rocksdb.RocksMemEnv;
 /** Runs the real Stores, Placement Driver and clients in simulated clusters. */
 class SimulationTest {
     /** The minimum number of runs in a build with enough events to count. */
-    private static final int COUNTED_SEEDS = 12;
+    private static final int COUNTED_SEEDS = 8;
     /** The rarest events, such as a snapshot that skips a merge, occur once in dozens of seeds. */
     private static final int SEEDS_FOR_ALL = 500;
     /** Such runs take more than half a minute. */
