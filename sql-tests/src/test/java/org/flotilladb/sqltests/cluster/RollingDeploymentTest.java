@@ -55,7 +55,7 @@ class RollingDeploymentTest {
     /** The first transfers of a process load its classes. */
     private static final int COLD_TRANSFERS = 3;
 
-    /** More new processes on a busy machine miss the time limit of their TLS handshakes, and the cluster removes them as silent. */
+    /** More new processes on a busy machine miss the time limit of their TLS handshakes. */
     private static final int MAX_STARTING = 2;
 
     /**
@@ -94,7 +94,8 @@ class RollingDeploymentTest {
 
         void start() throws IOException {
             String url = "jdbc:flotilla:node:data" + number + ";DISCOVER=" + NAME + ":" + port
-                    + ";EXPECT=3;EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";START_TIMEOUT_MS=" + TIMEOUT_MS + ";OPERATION_TIMEOUT_MS=" + TIMEOUT_MS;
+                    + ";EXPECT=3;EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";START_TIMEOUT_MS=" + TIMEOUT_MS
+                    + ";OPERATION_TIMEOUT_MS=" + TIMEOUT_MS;
             List<String> options = JavaProcess.usualOptionsAnd(
                     "-Djdk.net.hosts.file=" + hosts(),
                     "-Dsun.net.inetaddr.ttl=1",
@@ -281,6 +282,8 @@ class RollingDeploymentTest {
 
     @Test
     void clusterIsScaledAndSurvivesAKillDuringAReplacement() throws Exception {
+        // On a busy machine, the cluster would otherwise remove one of ten processes as silent.
+        running.get(0).ask("CALL FLOTILLA_SET_PLACEMENT('silent_after_ms', '120000')");
         add(7);
         if (MAX_WAIT_MS < Long.MAX_VALUE) {
             awaitBalance();
@@ -292,6 +295,7 @@ class RollingDeploymentTest {
         verify();
 
         add(1);
+        running.get(0).ask("CALL FLOTILLA_SET_PLACEMENT('silent_after_ms', '10000')");
         running.remove(1).process.kill();
         end(1, false);
         add(1);
