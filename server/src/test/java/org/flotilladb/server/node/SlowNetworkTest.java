@@ -31,10 +31,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three nodes behind links that are slow, or that some processes cannot use. */
+/**
+ * Three nodes behind links that are slow, or that some processes cannot use. The nodes of other tests could stall them until they elect a
+ * new leader, and send the bytes again.
+ */
+@Isolated
 @Timeout(300)
 class SlowNetworkTest {
     /** Takes longer than a request may, and than a connection may be silent. */
