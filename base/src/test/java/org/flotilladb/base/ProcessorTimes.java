@@ -71,8 +71,8 @@ public final class ProcessorTimes implements TestExecutionListener {
     }
 
     private boolean isOuterClass(TestIdentifier test) {
-        return file != null
-                && test.getUniqueIdObject().getLastSegment().getType().equals("class");
+        String type = test.getUniqueIdObject().getLastSegment().getType();
+        return file != null && (type.equals("class") || type.equals("class-template"));
     }
 
     private void distribute() {
