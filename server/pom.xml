@@ -12,10 +12,10 @@
   <description>A node put together: endpoints, Store, placement.</description>
 
   <properties>
-    <!-- Its tests mostly wait for nodes, not for the processor. -->
+    <!-- Its tests mostly wait for nodes. More clusters with fast timers in a cold JVM would depose one another's leaders. -->
     <test.forks>1</test.forks>
     <test.mode>concurrent</test.mode>
-    <test.threads>9</test.threads>
+    <test.threads>3</test.threads>
     <module.name>org.flotilladb.server</module.name>
   </properties>
 
@@ -28,4 +28,12 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><scope>test</scope></dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- These tests wait for production timers. -->
+      <id>tagged-tests</id>
+      <properties><test.threads>8</test.threads></properties>
+    </profile>
+  </profiles>
 </project>
