@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The command {@code history}: all workloads on a database in memory, and its options. */
+@Tag("heavy")
 class HistoryCommandTest {
 
     @ParameterizedTest
@@ -38,7 +39,6 @@ class HistoryCommandTest {
         "snapshot,foreign-keys",
         "read-committed,foreign-keys"
     })
-    @Tag("heavy")
     void historiesOfMemoryDatabaseAreValid(String level, String workload) {
         CapturedMain run = CapturedMain.run(
                 "history",

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("heavy")
 class BenchTest {
 
     private static final String URL = "jdbc:h2:mem:benchtest";
@@ -93,7 +94,6 @@ class BenchTest {
     }
 
     @Test
-    @Tag("heavy")
     void leaderOptionMovesEachRegionToThatNode() throws Exception {
         try (Connection db = DriverManager.getConnection("jdbc:flotilla:mem:bench-leaders;NODES=3");
                 Statement statement = db.createStatement()) {

@@ -347,6 +347,7 @@ class LargeLobTest {
     }
 
     @Test
+    @Tag("slow")
     void scriptRestoresLob(@TempDir Path directory) throws SQLException {
         insert(session, 1);
         query(session, "SCRIPT TO '" + directory.resolve("script.sql") + "'");

@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * DDL statements on large tables. The tests act before the commits of the job's thread, so the order of the job's
  * transactions and those of other sessions is fixed.
  */
+@Tag("heavy")
 class OnlineChangeTest {
 
     private static final long SEED = Long.getLong("flotilla.seed", 20261225L);
@@ -200,7 +201,6 @@ class OnlineChangeTest {
                 "ALTER TABLE t ADD FOREIGN KEY (note) REFERENCES parent(name)",
                 "ALTER TABLE t ADD COLUMN \"ROWNUM\" INT DEFAULT 3 REFERENCES parent ON DELETE SET NULL"
             })
-    @Tag("heavy")
     void changeBesideWritesGivesTheResultOfH2(String statement) throws SQLException {
         betweenBatches(commit -> {
             if (commit <= 6) {
@@ -263,7 +263,6 @@ class OnlineChangeTest {
                 "CREATE TABLE c(x INT PRIMARY KEY, p INT REFERENCES parent) AS SELECT x, 4 FROM SYSTEM_RANGE(1, 10001)"
                         + " | DELETE FROM parent WHERE id = 4"
             })
-    @Tag("heavy")
     void rejectedForeignKeyLeavesNothing(String statement, String write) throws SQLException {
         String definitions = withoutCounts(query(other, "SCRIPT NODATA"));
         whenAllRowsAreChecked(() -> {
@@ -299,7 +298,6 @@ class OnlineChangeTest {
     }
 
     @Test
-    @Tag("heavy")
     void createTableAsChecksItsForeignKeysInAJob() throws SQLException {
         String create = "CREATE TABLE %s(x INT PRIMARY KEY, p INT REFERENCES parent, boss INT REFERENCES %1$s)"
                 + " AS SELECT x, x / 10002 * 10, NULLIF(x - 1, 0) FROM SYSTEM_RANGE(1, %d)";
@@ -671,7 +669,6 @@ class OnlineChangeTest {
                 "ALTER TABLE t ADD FOREIGN KEY (g) REFERENCES parent",
                 "CREATE INDEX t_pad ON t(g, pad)"
             })
-    @Tag("heavy")
     void nextProcessContinuesAfterACrashAtEachCommit(String statement) throws Exception {
         int crashes = runWithCrashes(statement, true);
         assertTrue(crashes >= 5, crashes + " crashes");
@@ -680,7 +677,6 @@ class OnlineChangeTest {
     }
 
     @Test
-    @Tag("heavy")
     void indexOfSeveralSortedRunsHasAllRows() throws SQLException {
         for (int first = 1000; first < 4600; first += 900) {
             run(

@@ -49,6 +49,7 @@ class CollationRulesTest {
     }
 
     @Test
+    @Tag("slow")
     void clientsMustHaveCollationRulesOfIndexes(@TempDir Path folder) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, 1)) {
             String url = cluster.url("cities") + ";COLLATION=SWEDISH";

@@ -210,6 +210,7 @@ class CommandLineErrorsTest {
      * Mounts a file system of a few megabytes in its own namespace. The test is skipped where this is not permitted.
      */
     @Test
+    @Tag("slow")
     void fullDiskIsReportedAndKeepsCommittedRows() throws Exception {
         Path disk = Files.createDirectories(folder.resolve("disk"));
         Path saved = folder.resolve("saved");

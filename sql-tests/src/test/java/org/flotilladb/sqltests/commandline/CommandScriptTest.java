@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * path of this test.
  */
 @Timeout(300)
-@Tag("process")
+@Tag("slow")
 class CommandScriptTest {
     private static final long TIMEOUT_MS = 120_000;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * this test.
  */
 @Timeout(300)
-@Tag("process")
+@Tag("slow")
 class ReleaseScriptTest {
     private static final long TIMEOUT_MS = 100_000;
     private static final List<String> TOOLS =

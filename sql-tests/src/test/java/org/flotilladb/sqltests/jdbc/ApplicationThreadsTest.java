@@ -43,7 +43,7 @@ public class ApplicationThreadsTest {
         return run(connection, "CALL descend()");
     }
 
-    @Tag("heavy")
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"mem:%s, false", "file:%s, false", "mem:%s, true"})
     void stackOverflowFailsOnlyItsCall(String form, boolean isInSql) throws Exception {
@@ -65,7 +65,7 @@ public class ApplicationThreadsTest {
         }
     }
 
-    @Tag("process")
+    @Tag("slow")
     @Test
     void fullHeapFailsOnlyTheCallsOfItsTime() throws Exception {
         try (JavaProcess process =

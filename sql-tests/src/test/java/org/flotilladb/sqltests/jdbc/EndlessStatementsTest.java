@@ -16,12 +16,14 @@ import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Statements that would compute for years obey their timeout and FLOTILLA_TERMINATE. */
 @InBothPlaces
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("heavy")
 class EndlessStatementsTest {
     private static final String ENDLESS = "'^(.*a){20}$'";
     private static final String TERMINATE =

@@ -77,6 +77,7 @@ class LargeRowsTest {
     }
 
     @Test
+    @Tag("slow")
     void rowAndEntryJustBelowLimitsShareTransaction() throws SQLException {
         run("CREATE TABLE k (k VARCHAR UNIQUE)", "CREATE TABLE t (id INT PRIMARY KEY, a VARCHAR)");
         db.setAutoCommit(false);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The memory limit of transactions, and rollbacks below it. */
+@Tag("heavy")
 class LargeTransactionsTest {
     private static final AtomicInteger DATABASES = new AtomicInteger();
     /** More rows than the limit permits. */
@@ -111,7 +112,6 @@ class LargeTransactionsTest {
     }
 
     @Test
-    @Tag("heavy")
     void insertDoesNotReadItsOwnRows() throws SQLException {
         insert(1, 3000);
         assertEquals(3000, statement.executeUpdate("INSERT INTO t SELECT id + 3000, k - 3000, v FROM t"));

@@ -37,6 +37,7 @@ import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A parameter keeps the value that it had when it was set, although the statement runs later or several times. */
 @InBothPlaces
+@Tag("heavy")
 class ParametersTest {
     /** Larger values are stored in a temporary file. */
     private static final int MAX_HEAP_BYTES = 12 << 20;

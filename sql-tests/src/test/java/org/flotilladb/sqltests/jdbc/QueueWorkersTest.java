@@ -17,6 +17,7 @@ import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several workers take the rows of a queue table. */
 @InBothPlaces
+@Tag("heavy")
 class QueueWorkersTest {
 
     private Connection first;

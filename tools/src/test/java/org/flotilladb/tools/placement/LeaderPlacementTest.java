@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where real Stores have their leaders, in virtual time. HomeChoiceTest has the cases that take hours. */
+@Tag("heavy")
 class LeaderPlacementTest {
     private static final int KEYS_PER_REGION = 100;
 

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Five real Stores in virtual time that execute the decisions of their Placement Driver. */
+@Tag("heavy")
 class PlacedStoresTest {
     private static final int STORES = 5;
     private static final int REGIONS = 20;
@@ -251,7 +252,6 @@ class PlacedStoresTest {
     }
 
     @Test
-    @Tag("heavy")
     void largeRegionIsSplitAndBalanced() {
         run(20_000);
         byte[] value = new byte[500];

@@ -32,6 +32,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adds and removes peers, step by step, on simulated nodes. One node has no peer of the first Region. */
+@Tag("heavy")
 class MembershipScenarioTest {
     private static final long MS = 1_000_000L;
     private static final long LIMIT_MS = 30_000;

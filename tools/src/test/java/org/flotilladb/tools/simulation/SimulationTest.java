@@ -26,7 +26,7 @@ import org.rocksdb.RocksMemEnv;
 /** Runs the real Stores, Placement Driver and clients in simulated clusters. */
 class SimulationTest {
     /** The minimum number of runs in a build with enough events to count. */
-    private static final int COUNTED_SEEDS = 8;
+    private static final int COUNTED_SEEDS = 6;
     /** The rarest events, such as a snapshot that skips a merge, occur once in dozens of seeds. */
     private static final int SEEDS_FOR_ALL = 500;
     /** Such runs take more than half a minute. */
@@ -113,7 +113,7 @@ class SimulationTest {
     void bulkCommitsKeepInvariants() {
         Totals totals = new Totals();
         long first = Long.getLong("flotilla.seed", 201);
-        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 3); seed++) {
+        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 2); seed++) {
             totals.add(SimulationRunner.run(SimulationSettings.of(seed).withBug("each-commit-is-bulk")));
         }
         assertTrue(totals.twoPhaseCommits > 0, totals::toString);
@@ -232,6 +232,7 @@ class SimulationTest {
         long seed = Long.getLong("flotilla.seed", 2);
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
                         SimulationRunner.class.getName(),

@@ -435,7 +435,7 @@ class BlockStoreTest {
         KvBatch batch = store.batch();
         IntStream.range(0, 20_000).forEach(each -> put(batch, key(1000 * each), WriteRecord.put(1, VALUE)));
         store.write(batch);
-        // With some seeds a small gap gets its filter only in the last round.
+        // The number of accesses in the last round depends on the seed.
         Random random = new Random(1);
         for (int round = 0; round < 3; round++) {
             accesses = 0;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("heavy")
 class DumpLoaderTest {
     private static final String URL = "jdbc:flotilla:mem:dump-loader";
 
@@ -367,7 +368,6 @@ class DumpLoaderTest {
     }
 
     @Test
-    @Tag("heavy")
     void largeTableGetsItsIndexesAfterTheRows() throws Exception {
         StringBuilder dump = new StringBuilder(
                 "CREATE TABLE t (id int PRIMARY KEY, g int, p int REFERENCES t);\nCOPY t FROM stdin;\n");
