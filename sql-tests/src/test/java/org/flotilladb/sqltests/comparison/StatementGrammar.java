@@ -33,7 +33,7 @@ public final class StatementGrammar {
         SORTED_QUERY,
         /** A sorted query with FOR UPDATE. */
         LOCKING_QUERY,
-        /** A query that needs to read each row of its tables only a few times. */
+        /** A query that needs to read each row only a few times. No index may cover it, because the probe counts only rows. */
         LINEAR_QUERY,
         WRITE,
         BATCH
@@ -86,7 +86,7 @@ public final class StatementGrammar {
                 "CREATE INDEX ON t2 (a, b)",
                 "CREATE INDEX ON t3 (a DESC)",
                 "CREATE VIEW total AS SELECT SUM(a) a FROM t2",
-                "CREATE VIEW whole AS SELECT id, a FROM t1",
+                "CREATE VIEW whole AS SELECT id, a, b FROM t1",
                 "CREATE USER " + USER + " PASSWORD 'p'"));
         if (hasJava) {
             schema.add("CREATE ALIAS rows_of_view FOR '" + getClass().getName() + ".rowsOfView'");
@@ -209,7 +209,7 @@ public final class StatementGrammar {
                 new Generated(
                         grammar.oneOf(
                                 "SELECT id FROM t2 WHERE a + 0 > (SELECT AVG(a) FROM whole)",
-                                "WITH w AS (SELECT id, a FROM t1) SELECT id FROM w WHERE a + 0 > (SELECT AVG(a) FROM w)"),
+                                "WITH w AS (SELECT id, a, b FROM t1) SELECT id FROM w WHERE a + 0 > (SELECT AVG(a) FROM w)"),
                         Form.LINEAR_QUERY,
                         null);
             case 1 -> new Generated("SELECT id FROM t1 WHERE booked = DATE '2024-01-31'", Form.QUERY, null);
