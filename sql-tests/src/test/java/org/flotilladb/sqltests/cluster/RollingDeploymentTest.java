@@ -55,6 +55,9 @@ class RollingDeploymentTest {
     /** The first transfers of a process load its classes. */
     private static final int COLD_TRANSFERS = 3;
 
+    /** More new processes on a busy machine miss the time limit of their TLS handshakes. */
+    private static final int MAX_STARTING = 2;
+
     /**
      * Only the optimizing compiler uses the processor's instructions for TLS. If it compiled everything, ten of them would take
      * the processors that the instances share here.
@@ -91,7 +94,8 @@ class RollingDeploymentTest {
 
         void start() throws IOException {
             String url = "jdbc:flotilla:node:data" + number + ";DISCOVER=" + NAME + ":" + port
-                    + ";EXPECT=3;EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";START_TIMEOUT_MS=" + TIMEOUT_MS;
+                    + ";EXPECT=3;EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";START_TIMEOUT_MS=" + TIMEOUT_MS
+                    + ";OPERATION_TIMEOUT_MS=" + TIMEOUT_MS;
             List<String> options = JavaProcess.usualOptionsAnd(
                     "-Djdk.net.hosts.file=" + hosts(),
                     "-Dsun.net.inetaddr.ttl=1",
@@ -210,7 +214,11 @@ class RollingDeploymentTest {
     }
 
     private void add(int count) throws Exception {
-        putToWork(launch(count));
+        List<Instance> added = new ArrayList<>();
+        while (added.size() < count) {
+            added.addAll(launch(Math.min(MAX_STARTING, count - added.size())));
+        }
+        putToWork(added);
     }
 
     /** While ten processes on one machine copy their Regions, a write can wait a second for the processors without any end. */
