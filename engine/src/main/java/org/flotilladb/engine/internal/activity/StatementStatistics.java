@@ -24,8 +24,13 @@ final class StatementStatistics {
 
     /** Returns the object in which executions of this shape count. */
     StatementUsage list(StatementUsage usage) {
-        StatementUsage known = usage.isListed ? usage : listed.get(usage.key);
-        return known != null ? known : add(usage);
+        StatementUsage known = usage.listedAs;
+        if (known == null || !known.isListed) {
+            known = listed.get(usage.key);
+            known = known != null ? known : add(usage);
+            usage.listedAs = known;
+        }
+        return known;
     }
 
     private synchronized StatementUsage add(StatementUsage usage) {

@@ -32,6 +32,9 @@ public final class StatementUsage {
     /** Whether {@link StatementStatistics} has this object. */
     volatile boolean isListed;
 
+    /** The object with the same key in which the last execution has counted. Each session has its own object for a text. */
+    volatile @Nullable StatementUsage listedAs;
+
     /** Of the first execution or the last slow one; null before. */
     volatile @Nullable String plan;
 

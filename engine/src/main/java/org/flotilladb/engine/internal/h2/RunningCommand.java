@@ -53,9 +53,9 @@ public final class RunningCommand {
     private long dataId;
 
     private boolean hasRead;
-    private final List<Table> written = new ArrayList<>(0);
+    private List<Table> written = List.of();
     /** Its queries that read a table which its functions or triggers have written, and see these writes. */
-    private final List<Query> readers = new ArrayList<>(0);
+    private List<Query> readers = List.of();
 
     /** Whether it has a locking query, and a part that H2 plans only when it runs. */
     boolean locksLate;
@@ -287,6 +287,10 @@ public final class RunningCommand {
     public void writes(Table table) {
         for (RunningCommand each = this; each != null && each.session == session; each = each.outer) {
             if (!each.written.contains(table)) {
+                if (each.written.isEmpty()) {
+                    each.written = new ArrayList<>();
+                    each.readers = new ArrayList<>();
+                }
                 each.written.add(table);
                 if (each.scope == null) {
                     each.readers.addAll(PlanState.queriesOf(each.statement, table));

@@ -42,6 +42,9 @@ final class MirrorConnection {
     private CatalogMirror mirror;
     private volatile JdbcConnection h2;
     private SessionLocal session;
+    /** Kept here, because each statement asks for it a dozen times. */
+    private SessionState state;
+
     private KnownStatements statements;
     /** Whether a transaction was open after the last statement. H2 does not tell after it has closed the mirror. */
     private boolean inTransaction;
@@ -79,9 +82,10 @@ final class MirrorConnection {
         h2 = connection;
         session = (SessionLocal) connection.getSession();
         statements = new KnownStatements(connection, database.guard(), activity);
-        mirror.state(session).observeWith(activity);
-        mirror.state(session).takeStaleness(staleness);
-        mirror.state(session).useGate(gate);
+        state = mirror.state(session);
+        state.observeWith(activity);
+        state.takeStaleness(staleness);
+        state.useGate(gate);
         if (!pushesDown) {
             mirror.disablePushdown(session);
         }
@@ -89,7 +93,7 @@ final class MirrorConnection {
 
     void useGate(CommitGate next) {
         gate = next;
-        state().useGate(next);
+        state.useGate(next);
     }
 
     SessionActivity activity() {
@@ -113,7 +117,7 @@ final class MirrorConnection {
     }
 
     SessionState state() {
-        return mirror.state(session);
+        return state;
     }
 
     KnownStatements statements() {
@@ -134,7 +138,7 @@ final class MirrorConnection {
     }
 
     boolean isTransactionOpen() {
-        return state().inTransaction() || session.hasPendingTransaction();
+        return state.inTransaction() || session.hasPendingTransaction();
     }
 
     /** Whether a transaction was open after the last statement. */
@@ -157,7 +161,6 @@ final class MirrorConnection {
      * @param began {@link CatalogMirror#now} at the start of the statement
      */
     void statementBegins(long began) throws SQLException {
-        SessionState state = state();
         state.statementBegins();
         if (state.inTransaction()) {
             return;
@@ -166,8 +169,8 @@ final class MirrorConnection {
         if (!state.current() && !mirror.isOpenedAfter(began) && canMove()) {
             state.dropPrepared();
             moveTo(database.mirror(user, mirror));
-            state().statementBegins();
-            state().prepare(session);
+            state.statementBegins();
+            state.prepare(session);
         }
     }
 
@@ -176,7 +179,6 @@ final class MirrorConnection {
      * application cannot notice that it begins again, unless it has savepoints or lazy results.
      */
     boolean keepsMirror() {
-        SessionState state = state();
         return state.inTransaction()
                 && (state.hasWrites()
                         || !TransactionModes.readsCommitted(session)
@@ -220,7 +222,6 @@ final class MirrorConnection {
 
     /** The key space commits first: if it rejects the transaction, H2 can still undo the changes of temporary tables. */
     void commitStatement() throws SQLException {
-        SessionState state = state();
         long commits = state.commits();
         try {
             state.transactionEnds(session);
@@ -256,7 +257,7 @@ final class MirrorConnection {
         }
         boolean lost = inTransaction;
         transactionEnded();
-        state().abandon();
+        state.abandon();
         mirror.retire();
         CatalogMirror newest = database.mirror(user, null);
         CatalogMirror oldMirror = mirror;
