@@ -79,7 +79,7 @@ class OptimizationFigures {
         compare(Optimization.NEAREST_REPLICA, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
     }
 
-    /** The filters are inside of a Store, so no distance matters. */
+    /** The filters are inside of a Store, so no distance matters. They serve only a table that exceeds the memory for blocks. */
     @Test
     void measureMissingKeysInDirectory() throws Exception {
         Connection file = open("jdbc:flotilla:file:" + folder.resolve("file"));
@@ -89,6 +89,7 @@ class OptimizationFigures {
                 run(insert, 1000, random::nextLong);
             }
         }
+        compare(Optimization.KEY_FILTERS, file, "SELECT COUNT(*) FROM scattered WHERE id = ?", 1, random::nextLong);
         compare(Optimization.KEY_FILTERS, file, "INSERT INTO scattered VALUES (?)", 1000, random::nextLong);
     }
 
