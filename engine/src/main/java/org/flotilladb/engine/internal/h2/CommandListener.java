@@ -47,6 +47,10 @@ public final class CommandListener implements DatabaseEventListener {
     @Override
     @SuppressWarnings("StringEquality")
     public void setProgress(int state, String sql, long rows, long max) {
+        if (state == STATE_STATEMENT_PROGRESS && rows == 0) {
+            // H2 reports this before the first row of each query.
+            return;
+        }
         RunningCommand running = RunningCommand.innermost();
         if (state == STATE_STATEMENT_START) {
             starts(running, sql);

@@ -130,6 +130,7 @@ enum H2Fields {
     CURRENT_ROW("currentSearchRow", "table.TableFilter"),
     LAST_RESULT("lastResult", "command.query.Query"),
     LAST_EXISTS("lastExists", "command.query.Query"),
+    INDEX_CONDITIONS("indexConditions", "table.TableFilter"),
     CURSOR("cursor", "table.TableFilter", "index.IndexCursor"),
     IS_REVERSE("reverse", "index.IndexCursor"),
     IN_COLUMN("inColumn", "index.IndexCursor"),

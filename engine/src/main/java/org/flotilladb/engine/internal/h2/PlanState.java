@@ -37,6 +37,9 @@ public final class PlanState {
             return;
         }
         keepNoResult(resultOf(statement));
+        if (statement instanceof Query query && KeyLookups.isLookup(query)) {
+            keepNoRowOfViews(query);
+        }
         running.plansLate = statement instanceof DefineCommand;
         if (adapt(statement)) {
             running.plansLate = true;
@@ -94,6 +97,29 @@ public final class PlanState {
         }
     }
 
+    /** H2's check of a view's last result costs a tenth of a lookup by key. All uses of this plan can read the one row again instead. */
+    private static void keepNoRowOfViews(Query lookup) {
+        List<Query> chain = new ArrayList<>();
+        for (Query each = lookup; each != null; each = firstView(each)) {
+            chain.add(each);
+        }
+        boolean[] hasSubquery = {false};
+        CommandTree.visitPlan(lookup, part -> hasSubquery[0] |= part instanceof Query && !chain.contains(part));
+        if (!hasSubquery[0]) {
+            chain.forEach(Query::disableCache);
+        }
+    }
+
+    /** Returns the query of the first table if that is a view or derived table, and no recursion. Null otherwise. */
+    private static Query firstView(Query query) {
+        return query instanceof Select select
+                        && select.getTopTableFilter() != null
+                        && select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex source
+                        && !(source instanceof RecursiveIndex)
+                ? source.getQuery()
+                : null;
+    }
+
     /** Called after a statement of the application. Frees the rows of its first view, which may be as many as it has returned. */
     static void end(Prepared statement) {
         freeSource(resultOf(statement));
@@ -103,12 +129,11 @@ public final class PlanState {
         if (query instanceof SelectUnion union) {
             freeSource(union.getLeft());
             freeSource(union.getRight());
-        } else if (query instanceof Select select
-                && select.getTopTableFilter() != null
-                && select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex source
-                && !(source instanceof RecursiveIndex)) {
-            forgetResult(source.getQuery());
-            freeSource(source.getQuery());
+        }
+        Query view = firstView(query);
+        if (view != null) {
+            forgetResult(view);
+            freeSource(view);
         }
     }
 

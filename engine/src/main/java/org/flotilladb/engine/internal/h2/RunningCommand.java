@@ -33,7 +33,11 @@ public final class RunningCommand {
     private static final VarHandle STATEMENT_DATA_ID = H2Fields.STATEMENT_DATA_ID.handle(SessionLocal.class);
     private static final VarHandle SNAPSHOT_DATA_ID = H2Fields.SNAPSHOT_DATA_ID.handle(SessionLocal.class);
 
-    private static final ThreadLocal<RunningCommand> INNERMOST = new ThreadLocal<>();
+    /** One element: the innermost statement, or null. It is no array of this class, so that an idle thread keeps no class loader. */
+    private static final ThreadLocal<Object[]> TOP = ThreadLocal.withInitial(() -> new Object[1]);
+
+    /** That of the thread, so that the stack changes without a lookup. */
+    private final Object[] top;
 
     /** Null for the bottom of a stack, which stands for the call of the driver and has no statement. */
     private final SessionLocal session;
@@ -95,9 +99,9 @@ public final class RunningCommand {
 
     private static final ReadScope ROW_CHECKS = new ReadScope(null, null, null, -1);
 
-    private RunningCommand(
-            RunningCommand outer, SessionLocal session, Prepared statement, Command command, String sql) {
-        this.outer = outer;
+    private RunningCommand(Object[] top, SessionLocal session, Prepared statement, Command command, String sql) {
+        this.top = top;
+        this.outer = (RunningCommand) top[0];
         this.session = session;
         this.statement = statement;
         this.command = command;
@@ -108,21 +112,30 @@ public final class RunningCommand {
 
     /** Begins an empty stack for a call of the driver, which a function of another session may make. {@link #end} ends it. */
     public static RunningCommand beginCall() {
-        RunningCommand bottom = new RunningCommand(INNERMOST.get(), null, null, null, null);
-        INNERMOST.set(bottom);
+        return beginCall(null);
+    }
+
+    /** @param reader as for {@link #setReader} */
+    public static RunningCommand beginCall(QueryRunner reader) {
+        RunningCommand bottom = new RunningCommand(TOP.get(), null, null, null, null);
+        bottom.reader = reader;
+        bottom.top[0] = bottom;
         return bottom;
     }
 
+    private static RunningCommand onTop() {
+        return (RunningCommand) TOP.get()[0];
+    }
+
     static RunningCommand begin(SessionLocal session, Prepared statement, Command command, String sql) {
-        RunningCommand running =
-                new RunningCommand(INNERMOST.get(), session, CommandTree.executed(statement), command, sql);
+        RunningCommand running = new RunningCommand(TOP.get(), session, CommandTree.executed(statement), command, sql);
         if (running.outer != null
                 && running.outer.session == null
                 && (running.statement instanceof Query || running.statement instanceof DataChangeStatement)) {
             running.outer.executed = running.statement;
         }
         running.renewResults();
-        INNERMOST.set(running);
+        running.top[0] = running;
         PlanState.begin(running);
         return running;
     }
@@ -150,7 +163,7 @@ public final class RunningCommand {
 
     /** Removes this statement from the stack, and all above it whose end H2 has not reported. */
     public void end() {
-        for (RunningCommand each = INNERMOST.get(); each != null && each != outer; each = each.outer) {
+        for (RunningCommand each = (RunningCommand) top[0]; each != null && each != outer; each = each.outer) {
             if (each.onEnd != null) {
                 each.onEnd.run();
             }
@@ -164,18 +177,18 @@ public final class RunningCommand {
         if (executed != null && outer != null && outer.session == null) {
             outer.executed = executed;
         }
-        INNERMOST.set(outer);
+        top[0] = outer;
     }
 
     /** Returns the innermost statement of this thread, or null. */
     static RunningCommand innermost() {
-        RunningCommand running = INNERMOST.get();
+        RunningCommand running = onTop();
         return running == null || running.session == null ? null : running;
     }
 
     /** Returns the innermost statement of this thread if it belongs to the session, or null. */
     public static RunningCommand of(SessionLocal session) {
-        RunningCommand running = INNERMOST.get();
+        RunningCommand running = onTop();
         return running != null && running.session == session ? running : null;
     }
 
@@ -279,7 +292,7 @@ public final class RunningCommand {
      * that has defined it.
      */
     public static SessionLocal readerFor(SessionLocal session) {
-        RunningCommand running = INNERMOST.get();
+        RunningCommand running = onTop();
         return running != null && running.scope == ROW_CHECKS ? running.session : session;
     }
 
@@ -352,12 +365,12 @@ public final class RunningCommand {
 
     /** Declares that the next statement of this thread's call only reads, and what runs it. Null if it may do more. */
     public static void setReader(QueryRunner reader) {
-        INNERMOST.get().reader = reader;
+        onTop().reader = reader;
     }
 
     /** Lets the next statement of this thread's call switch autocommit off when it has succeeded, before H2 commits. */
     public static void deferCommit(boolean defers) {
-        INNERMOST.get().defersCommit = defers;
+        onTop().defersCommit = defers;
     }
 
     void succeeded() {

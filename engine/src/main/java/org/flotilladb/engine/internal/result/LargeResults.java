@@ -1,8 +1,10 @@
 package org.flotilladb.engine.internal.result;
 
+import java.lang.ref.WeakReference;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.KeyLookups;
 import org.flotilladb.engine.internal.h2.PlanState;
 import org.flotilladb.engine.internal.h2.QueryLimits;
 import org.flotilladb.engine.internal.h2.QueryRunner;
@@ -41,8 +43,20 @@ public final class LargeResults implements QueryRunner {
     /** Whether the last execution has had many rows. The next one then needs no first attempt. */
     private boolean wasLarge;
 
+    /** The last plan of the query, and whether it has at most one row. Weak, because a plan keeps its parameters. */
+    private WeakReference<Query> plan = new WeakReference<>(null);
+
+    private boolean isLookup;
+
     @Override
     public boolean takes(SessionLocal session, Query query) {
+        if (!plan.refersTo(query)) {
+            plan = new WeakReference<>(query);
+            isLookup = KeyLookups.isLookup(query);
+        }
+        if (isLookup) {
+            return false;
+        }
         if (query instanceof Select select
                 && !(select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex)) {
             // H2 keeps groups and windows on the heap, also for its file databases.

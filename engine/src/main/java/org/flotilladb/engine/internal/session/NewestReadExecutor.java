@@ -129,8 +129,7 @@ final class NewestReadExecutor {
         SessionState state = connection.state();
         SessionLocal session = connection.session();
         boolean isLazy = session.isLazyQueryExecution();
-        RunningCommand call = RunningCommand.beginCall();
-        RunningCommand.setReader(reader);
+        RunningCommand call = RunningCommand.beginCall(reader);
         try {
             if (isLazy) {
                 session.setLazyQueryExecution(false);

@@ -193,7 +193,8 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     /** Returns the position in the write buffer up to which the current statement sees writes of this table, or -1 for all. */
     long readsUpTo(SessionLocal session, KeyTransaction transaction) {
         RunningCommand running = RunningCommand.of(session);
-        return running == null || state(session).definition() != null ? -1 : running.readsUpTo(this, transaction);
+        long mark = running == null ? -1 : running.readsUpTo(this, transaction);
+        return mark < 0 || state(session).definition() != null ? -1 : mark;
     }
 
     SessionState state(SessionLocal session) {
