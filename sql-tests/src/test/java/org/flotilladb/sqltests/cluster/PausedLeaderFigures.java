@@ -95,14 +95,16 @@ class PausedLeaderFigures {
         try (Statement statement = admin.createStatement()) {
             statement.execute("CREATE TABLE counter(id INT PRIMARY KEY, n INT) AS SELECT X, 0 FROM SYSTEM_RANGE(0, "
                     + (REGIONS * rows - 1) + ")");
+            statement.execute("CREATE TABLE pulse(n INT)");
             for (int region = 1; region < REGIONS; region++) {
                 statement.execute("CALL FLOTILLA_SPLIT('COUNTER', " + region * rows + ")");
             }
         }
     }
 
-    /** The leaders gather at the leader of the Placement Driver. */
-    private static int awaitOneLeader(ClusterProcesses cluster, Connection admin) throws SQLException {
+    /** The leaders gather at the leader of the Placement Driver, but only while the cluster commits. */
+    private static int awaitOneLeader(ClusterProcesses cluster, Connection admin)
+            throws SQLException, InterruptedException {
         while (true) {
             List<String> leaders = column(admin, "SELECT DISTINCT LEADER || PENDING_PEERS FROM FLOTILLA.REGIONS");
             int node = IntStream.range(0, 3)
@@ -112,7 +114,10 @@ class PausedLeaderFigures {
             if (node >= 0) {
                 return node;
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+            try (Statement statement = admin.createStatement()) {
+                statement.executeUpdate("INSERT INTO pulse DEFAULT VALUES");
+            }
+            TimeUnit.MILLISECONDS.sleep(100);
         }
     }
 
