@@ -21,7 +21,9 @@ import org.flotilladb.proto.netty.FrameCodec.Frame;
 final class SilenceDetector extends ChannelDuplexHandler {
     static final long TICK_MS = 250;
     static final int PROBE_TICKS = 4;
-    static final int SILENT_TICKS = 15;
+
+    /** A stall should end within 5 s, and a session that moves to a cold node needs more than a second of them. */
+    static final int SILENT_TICKS = 13;
 
     private static final Envelope PROBE = Envelope.newBuilder()
             .setStatusRequest(NodeStatusRequest.getDefaultInstance())
