@@ -45,6 +45,10 @@ public final class PlanState {
             running.plansLate = true;
             running.locksLate = running.locksRows();
             running.alsoOnEnd(() -> adapt(statement));
+        } else if (!running.plansLate) {
+            // H2 counts no rows for MIN, MAX and COUNT(*), or if it finds none. The count only paces its checks for a
+            // cancellation.
+            SCANNED_ROWS.set(statement, 1);
         }
     }
 
