@@ -12,7 +12,7 @@ import org.flotilladb.region.placement.engine.view.StoreView;
  * MembersCheck} moves the home, and {@link LeaderGathering} the leaders. See docs/internals/placement.md.
  */
 public final class HomeChoice {
-    /** Fewer commits per second are not worth a transfer, which ends the locks in the memory of a leader. */
+    /** Fewer commits per second are not worth a transfer, during which the Region serves no request. */
     private static final int MIN_COMMITS = 2;
     /** Another Store must exceed the commits of the home by this factor. */
     private static final int CLEARLY = 2;
