@@ -6,6 +6,7 @@ import static org.flotilladb.engine.internal.SqlFixture.query;
 import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DdlGate;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -422,6 +425,29 @@ public class SchemaSafetyTest {
         run(here, "CREATE INDEX ON T(V)");
         check(there, "SELECT ID FROM T WHERE V = 3", "3");
         assertEquals(0, fixture.cluster.liveKeysWithPrefix(CatalogKeys.announcement(1)));
+    }
+
+    private static final AtomicReference<Runnable> WITHIN_DDL = new AtomicReference<>();
+
+    public static int runOnce() {
+        Optional.ofNullable(WITHIN_DDL.getAndSet(null)).ifPresent(Runnable::run);
+        return 1;
+    }
+
+    /** Liquibase runs its DDL with autocommit off. */
+    @Test
+    void ddlThatHasLostItsAnnouncementRunsAgainWithoutAutocommit() throws Exception {
+        run(here, "CREATE ALIAS ONCE FOR '" + getClass().getName() + ".runOnce'", "SET AUTOCOMMIT FALSE");
+        AutonomousTransactions other = mirror(there).catalogVersion().transactions();
+        WITHIN_DDL.set(() -> other.run(transaction -> {
+            assertNotNull(transaction.get(CatalogKeys.announcement(1)));
+            transaction.delete(CatalogKeys.announcement(1));
+            return 0;
+        }));
+
+        run(here, "CREATE TABLE N AS SELECT ONCE() X");
+
+        check(there, "SELECT * FROM N", "1");
     }
 
     @Test

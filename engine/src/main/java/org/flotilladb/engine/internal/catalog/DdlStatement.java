@@ -100,6 +100,11 @@ public final class DdlStatement {
         repeatable = true;
     }
 
+    /** Returns whether the attempt has a transaction of its own, also if autocommit is off. */
+    public boolean isRepeatable() {
+        return repeatable;
+    }
+
     /** Returns whether a failed attempt is followed by one in another place. */
     public boolean continuesAfter(SQLException e) {
         ReroutedException rerouted = Causes.find(e, ReroutedException.class);

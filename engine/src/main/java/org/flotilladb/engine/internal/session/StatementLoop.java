@@ -478,7 +478,7 @@ final class StatementLoop<T> {
             return failures < MAX_STALE_ATTEMPTS;
         }
         if (kind == FailureKind.CONFLICT) {
-            return single && failures < MAX_ATTEMPTS;
+            return (single || (route != null && route.statement().isRepeatable())) && failures < MAX_ATTEMPTS;
         }
         return failures == 1 && SqlErrorConverter.missesObject(e) && hasNewerCatalog();
     }
