@@ -207,6 +207,11 @@ public final class RegionKeySpace implements KeySpace {
     }
 
     @Override
+    public byte[] raiseFenceUnlessGuarded(byte[] prefix, long waitMs) {
+        return BlockingCalls.await(client.raiseFenceUnlessGuarded(prefix, waitMs));
+    }
+
+    @Override
     public void split(byte[] key) {
         scope.requireWrite(key);
         BlockingCalls.await(client.split(key));

@@ -308,6 +308,11 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public boolean hasPlanned(byte[] prefix) {
+        return transaction.hasPlanned(prefix);
+    }
+
+    @Override
     public void lockShared(byte[] key) {
         buffered(key, () -> transaction.lockShared(key));
     }

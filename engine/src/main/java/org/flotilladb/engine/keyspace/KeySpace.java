@@ -91,6 +91,12 @@ public interface KeySpace extends AutoCloseable {
         return null;
     }
 
+    /** Like {@link #raiseFenceUnlessLocked}, but only for locks of FOR UPDATE, for which it waits half of {@code waitMs}. */
+    default byte[] raiseFenceUnlessGuarded(byte[] prefix, long waitMs) {
+        raiseFence(prefix, waitMs);
+        return null;
+    }
+
     /**
      * Splits the Region that contains {@code key} so that a new Region begins with {@code key}. Does nothing if one
      * does already.

@@ -188,6 +188,11 @@ public interface KeyTransaction {
      */
     void plans(byte[] prefix);
 
+    /** Returns whether a call of {@link #plans} for this prefix still holds. An implementation may always return false. */
+    default boolean hasPlanned(byte[] prefix) {
+        return false;
+    }
+
     /**
      * Locks a key exclusively, before it is written or for FOR UPDATE. Waits at most the transaction's lock timeout.
      * Returns the newest value, merged with the buffered writes, or null. Under READ_COMMITTED that value may be newer

@@ -601,6 +601,10 @@ public final class Transaction {
         }
     }
 
+    public synchronized boolean hasPlanned(byte[] prefix) {
+        return schemaVersions.contains(prefix);
+    }
+
     /** The read timestamps at which the writes were planned, by key prefix. */
     List<Fence> plans() {
         return schemaVersions.list();

@@ -198,12 +198,17 @@ public final class TransactionClient {
 
     /**
      * As {@link #raiseFence}, but only if no other transaction holds a lock on a key with the prefix. If a lock is
-     * found, the fence remains in the Regions that raised it before.
+     * taken during this call, the fence may remain in some Regions.
      *
      * @return the locked key, or null if the fence was raised
      */
     public CompletableFuture<byte[]> raiseFenceUnlessLocked(byte[] prefix, long waitMs) {
         return new SchemaFenceClient(regionClient, resolver, prefix, waitMs).runUnlessLocked();
+    }
+
+    /** As {@link #raiseFenceUnlessLocked}, but only for locks of FOR UPDATE, for which it waits half of {@code waitMs}. */
+    public CompletableFuture<byte[]> raiseFenceUnlessGuarded(byte[] prefix, long waitMs) {
+        return new SchemaFenceClient(regionClient, resolver, prefix, waitMs).runUnlessGuarded();
     }
 
     /** Splits a Region at a key. Has no effect if a Region starts there. */

@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.KeyError;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.LockInfo;
@@ -385,7 +386,8 @@ final class TransactionLocks {
                 .setForUpdateTs(attempt.ifUnchanged ? 0 : forUpdateTs)
                 .setWaitMs(waitMs)
                 .setReadsNewest(attempt.readsNewest)
-                .setIfPresent(attempt.ifPresent);
+                .setIfPresent(attempt.ifPresent)
+                .setForUpdate(attempt.guardingThread != null);
         transaction.plans().forEach(lock::addPlanned);
         part.forEach(key -> lock.addKeys(ProtoBytes.wrap(key)));
         if (attempt.liveOwner != 0) {
@@ -570,12 +572,20 @@ final class TransactionLocks {
 
     /** Has locks copied to the log that one leader has granted. */
     CompletableFuture<Void> copy(List<byte[]> keys, LockGrant grant, Runnable onLoss) {
+        List<Fence> plans;
+        synchronized (transaction) {
+            plans = transaction.plans();
+        }
         return toRegions(
                 keys,
                 client.router().deadlineNs(),
                 group -> {
                     LockKeysRequest.Builder guard = newRequest().setKeep(true).setGuard(grant);
                     group.forEach(key -> guard.addKeys(ProtoBytes.wrap(key)));
+                    plans.stream()
+                            .filter(plan ->
+                                    guard.getKeysList().stream().anyMatch(key -> key.startsWith(plan.getPrefix())))
+                            .forEach(guard::addPlanned);
                     return RegionRequest.newBuilder().setLockKeys(guard);
                 },
                 response -> {

@@ -124,6 +124,8 @@ class SchemaFenceTest {
                     db.client.raiseFenceUnlessLocked(bytes("t/"), 0).join());
             assertNull(db.client.raiseFenceUnlessLocked(bytes("u/"), 0).join());
             locker.put(bytes("t/x"), bytes("1"));
+            // The Region before that of the lock has no fence either.
+            locker.put(bytes("t/a"), bytes("1"));
             locker.commit().join();
             assertNull(db.client.raiseFenceUnlessLocked(bytes("t/"), 0).join());
         }

@@ -21,7 +21,10 @@ import java.sql.Statement;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.ServerNode;
@@ -34,6 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -300,6 +305,62 @@ class RemoteDdlTest {
         other.commit();
         assertNull(change.get());
         assertEquals("3", value(statement, "SELECT id FROM t WHERE v = 'three'"));
+    }
+
+    static Stream<Arguments> changesOfLockedTable() {
+        return Stream.of(
+                        "CREATE INDEX by_v ON t (v)",
+                        "ALTER TABLE t ADD COLUMN w INT",
+                        "DROP TABLE t",
+                        "CREATE TABLE c (id INT PRIMARY KEY, t INT REFERENCES t)",
+                        "CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b (t INT REFERENCES t)",
+                        "EXECUTE IMMEDIATE 'CREATE INDEX by_v ON t (v)'")
+                .flatMap(sql -> Stream.of(Arguments.of(sql, false), Arguments.of(sql, true)));
+    }
+
+    /** A migration tool would otherwise fail to record a migration that it has run. */
+    @ParameterizedTest
+    @MethodSource("changesOfLockedTable")
+    void ddlFailsAndLeavesLockOfForUpdate(String definition, boolean isSameProcess) throws SQLException {
+        String url = (isSameProcess ? connection : other).getMetaData().getURL();
+        try (Connection holder = DriverManager.getConnection(url);
+                Statement holding = holder.createStatement()) {
+            holder.setAutoCommit(false);
+            value(holding, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
+            statement.execute("SET LOCK_TIMEOUT 50");
+
+            SQLException e = assertThrows(SQLException.class, () -> statement.execute(definition));
+
+            assertEquals("HYT00", e.getSQLState(), e.toString());
+            value(holding, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
+            holding.execute("INSERT INTO t VALUES (3, 'three')");
+            holder.commit();
+        }
+        assertEquals("3", value(statement, "SELECT COUNT(*) FROM t"));
+    }
+
+    @Test
+    void ddlDoesNotWaitForLockOfItsOwnSession() throws SQLException {
+        connection.setAutoCommit(false);
+        value(statement, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
+
+        assertNull(error(statement, "CREATE INDEX by_v ON t (v)"));
+    }
+
+    @Test
+    void changeOfLargeTableWaitsForLockOfForUpdate() throws Exception {
+        statement.execute("INSERT INTO t SELECT x, 'v' FROM SYSTEM_RANGE(10, 10100)");
+        other.setAutoCommit(false);
+        value(elsewhere, "SELECT v FROM t WHERE id = 1 FOR UPDATE");
+
+        CompletableFuture<SQLException> change =
+                CompletableFuture.supplyAsync(() -> error(statement, "ALTER TABLE t ADD COLUMN w INT"));
+        assertThrows(TimeoutException.class, () -> change.get(1, TimeUnit.SECONDS));
+        elsewhere.execute("UPDATE t SET v = 'kept' WHERE id = 1");
+        other.commit();
+
+        assertNull(change.get());
+        assertEquals("kept", value(statement, "SELECT v FROM t WHERE id = 1 AND w IS NULL"));
     }
 
     /** The first statement is committed when the second one has to wait, so the text cannot run again. */

@@ -431,6 +431,53 @@ class LastingLocksScenarioTest extends ReadScenario {
         assertNull(workAfterCrashOfLeader(true, "guard-not-copied"));
     }
 
+    private Transaction plannedForUpdate() {
+        Transaction holder = joined();
+        assertNull(outcome(holder.readTs()));
+        holder.plans(LOCK);
+        assertNull(outcome(holder.lockForUpdate(LOCK, 0, THREAD)));
+        return holder;
+    }
+
+    private boolean raisesFence() {
+        CompletableFuture<byte[]> locked = rival.raiseFenceUnlessGuarded(LOCK, 0);
+        assertNull(outcome(locked));
+        return locked.join() == null;
+    }
+
+    private boolean holderOutlastsDdl(boolean leaderCrashes, String... bugs) {
+        form(bugs);
+        Transaction holder = plannedForUpdate();
+        if (leaderCrashes) {
+            assertNull(outcome(holder.copyGuardLocks()));
+            leaderOf(region(LOCK)).crash();
+        }
+        return !raisesFence() && outcome(holder.commit()) == null && raisesFence();
+    }
+
+    @Test
+    void ddlRaisesNoFenceOverLockOfForUpdate() {
+        assertTrue(holderOutlastsDdl(false));
+        assertTrue(holderOutlastsDdl(true));
+        assertFalse(holderOutlastsDdl(false, "fence-passes-guard"));
+    }
+
+    private FailureKind workAfterCrashAndDdl(String... bugs) {
+        form(bugs);
+        plannedForUpdate();
+        cutOffProcess();
+        leaderOf(region(LOCK)).crash();
+        assertTrue(raisesFence());
+        world.network().heal();
+        return outcome(work(joined(), THREAD));
+    }
+
+    @Test
+    void lockWithoutCopyIsLostAfterFence() {
+        assertEquals(FailureKind.LOCK_LOST, workAfterCrashAndDdl());
+        assertNull(workAfterCrashAndDdl("fenced-guard-copied"));
+    }
+
     /** The session with the lock ends at its node, while the application commits in another one. */
     private boolean commitsAfterAbandonedLock(boolean placementMoves, String... bugs) {
         form(bugs);

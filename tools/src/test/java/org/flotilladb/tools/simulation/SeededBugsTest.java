@@ -127,6 +127,7 @@ class SeededBugsTest {
                 arguments("lock-wait-kept", DRAWN),
                 arguments("locks-not-handed-over", DRAWN),
                 arguments("lock-copies-not-loaded", DRAWN),
+                arguments("fence-passes-guard", DRAWN),
                 arguments("guards-unchecked", Set.of(FaultKind.CLIENT_CUT_OFF, FaultKind.PAUSE)),
                 arguments("guard-not-copied", Set.of(FaultKind.CRASH, FaultKind.LEADER_CUT_OFF, FaultKind.PAUSE)),
                 arguments("repeat-is-conflict", Set.of(FaultKind.LOSS, FaultKind.DELAY)),

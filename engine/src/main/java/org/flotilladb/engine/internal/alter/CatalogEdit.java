@@ -23,10 +23,12 @@ final class CatalogEdit implements AutoCloseable {
     private final FlotillaDatabase database;
     private final KeyTransaction transaction;
     private final SchemaChange change;
+    private final long lockTimeoutMs;
     private boolean isCommitted;
 
     CatalogEdit(FlotillaDatabase database, long lockTimeoutMs) {
         this.database = database;
+        this.lockTimeoutMs = lockTimeoutMs;
         this.transaction = database.keySpace()
                 .begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, true, lockTimeoutMs));
         MirrorVersion version = new MirrorVersion(database.transactions(), database.id());
@@ -112,11 +114,15 @@ final class CatalogEdit implements AutoCloseable {
         change.raiseEpoch();
     }
 
+    /** Waits for a lock that has prevented a fence, so that the next attempt does not stop the writers at once again. */
     @Override
     public void close() {
         if (!isCommitted) {
             transaction.rollback();
             change.withdraw();
+        }
+        if (change.guardedKey() != null) {
+            database.transactions().awaitUnlocked(change.guardedKey(), lockTimeoutMs);
         }
     }
 }

@@ -76,6 +76,12 @@ public final class OnlineChanges {
                 if (others.isEmpty()) {
                     job = start(edit, state);
                 }
+            } catch (KeySpaceException e) {
+                if (e.kind() != FailureKind.LOCK_TIMEOUT || System.nanoTime() - deadlineNs >= 0) {
+                    throw e;
+                }
+                session.checkCanceled();
+                continue;
             }
             if (job != null) {
                 follow(job, session);

@@ -105,7 +105,7 @@ public final class AutonomousTransactions {
     }
 
     /** Waits until no other transaction holds a lock on the key. Fails with LOCK_TIMEOUT after {@code timeoutMs}. */
-    void awaitUnlocked(byte[] key, long timeoutMs) {
+    public void awaitUnlocked(byte[] key, long timeoutMs) {
         KeyTransaction waiter =
                 keySpace.begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, true, timeoutMs));
         try {

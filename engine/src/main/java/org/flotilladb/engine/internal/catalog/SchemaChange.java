@@ -49,6 +49,7 @@ public final class SchemaChange {
     private final long token = ThreadLocalRandom.current().nextLong();
     private final TreeSet<Long> tables = new TreeSet<>();
     private byte[] announced;
+    private byte[] guardedKey;
     private boolean isByJob;
 
     public SchemaChange(MirrorVersion mirror) {
@@ -124,14 +125,29 @@ public final class SchemaChange {
     }
 
     /**
-     * Keeps other transactions from writing a table. The caller takes a new timestamp afterwards.
+     * Keeps other transactions from writing a table. The caller takes a new timestamp afterwards. Fails with LOCK_TIMEOUT if a
+     * transaction with locks of FOR UPDATE does not end in time, because other work may rely on them.
      *
      * @param lockTimeoutMs how long to wait for transactions that are committing
      */
     public void fence(long table, long lockTimeoutMs) {
-        if (announce(table)) {
-            mirror.keySpace().raiseFence(CatalogKeys.tablePrefix(mirror.databaseId(), table), lockTimeoutMs);
+        if (!announce(table)) {
+            return;
         }
+        guardedKey = mirror.keySpace()
+                .raiseFenceUnlessGuarded(CatalogKeys.tablePrefix(mirror.databaseId(), table), lockTimeoutMs);
+        if (guardedKey != null) {
+            tables.remove(table);
+            throw new KeySpaceException(
+                    FailureKind.LOCK_TIMEOUT,
+                    "An open transaction has locked rows of the table with FOR UPDATE: run the statement again after its"
+                            + " end, or set a longer LOCK_TIMEOUT.");
+        }
+    }
+
+    /** Returns the locked key for which {@link #fence} has failed, or null. */
+    public byte[] guardedKey() {
+        return guardedKey;
     }
 
     /**
@@ -141,10 +157,14 @@ public final class SchemaChange {
      * @return a locked key, or null if the table is fenced
      */
     public byte[] fenceUnlessLocked(long table, long lockTimeoutMs) {
-        return announce(table)
+        byte[] lockedKey = announce(table)
                 ? mirror.keySpace()
                         .raiseFenceUnlessLocked(CatalogKeys.tablePrefix(mirror.databaseId(), table), lockTimeoutMs)
                 : null;
+        if (lockedKey != null) {
+            tables.remove(table);
+        }
+        return lockedKey;
     }
 
     /** Adds a table to the announcement. Returns false if the announcement contains it already. */

@@ -48,7 +48,10 @@ public final class TableLock {
         boolean aside = false;
         while (true) {
             synchronized (this) {
-                while (!free(session, alone) || (yields && claims > 0 && !holders.containsKey(session))) {
+                // A writer that only yields does not fail with the DDL statement, whose timeout may be as long as its
+                // own.
+                while (!free(session, alone)
+                        || (yields && claims > 0 && !holders.containsKey(session) && nowMs() < deadlineMs)) {
                     if (definition != null && !aside) {
                         definition.stepAside();
                         aside = true;
@@ -77,7 +80,7 @@ public final class TableLock {
     }
 
     private synchronized void awaitChange(SessionLocal session, boolean alone, long deadlineMs, Table table) {
-        if (nowMs() >= deadlineMs) {
+        if (nowMs() >= deadlineMs && !free(session, alone)) {
             throw DbException.get(ErrorCode.LOCK_TIMEOUT_1, table.getName());
         }
         session.checkCanceled();

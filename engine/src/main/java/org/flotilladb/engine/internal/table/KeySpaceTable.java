@@ -305,6 +305,13 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
                     && !state(session).locks().isForUpdate(session)) {
                 return asWritten(session, row);
             }
+            boolean guards =
+                    KeyLocks.locksRows(session) && state(session).locks().hasLockingClause(session);
+            if (guards) {
+                // A DDL statement of this process must wait before it takes the table, or the holder could not write
+                // it.
+                lock(session, WRITE_LOCK);
+            }
             if (KeyLocks.locksRows(session)) {
                 state(session).reliesOnRows(session, this);
                 if (state(session).locks().locksLater(transaction, key)) {
@@ -313,8 +320,6 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             }
             int waitMs = timeoutMillis == -1 ? state(session).locks().rowWaitMs() : timeoutMillis;
             waitMs = waitMs == -2 ? 0 : waitMs;
-            boolean guards =
-                    KeyLocks.locksRows(session) && state(session).locks().hasLockingClause(session);
             byte[] value = guards ? transaction.lockForUpdate(key, waitMs) : transaction.lock(key, waitMs);
             wrote(session);
             if (value == null) {

@@ -101,6 +101,12 @@ public final class SchemaCheck {
      */
     void checkWrite(StoredTable table, KeyTransaction transaction, long lockTimeoutMs) {
         transaction.start();
+        if (transaction.hasPlanned(table.prefix())) {
+            // An earlier statement has passed this check. A DDL statement that is announced now may be waiting for its
+            // locks.
+            written.add(table);
+            return;
+        }
         byte[] announcement = catalogVersion.announcement(transaction, epochBefore);
         if (SchemaChange.names(announcement, table.physicalId())) {
             if (transaction.hasWrites()) {

@@ -32,6 +32,10 @@ public final class SchemaVersions {
         }
     }
 
+    public boolean contains(byte[] prefix) {
+        return byPrefix.containsKey(prefix);
+    }
+
     /** Removes the plans after a savepoint position, except plans with remaining locks. */
     public void rollbackTo(long mark, WriteBuffer buffer) {
         byPrefix.entrySet().removeIf(each -> each.getValue().mark >= mark && !buffer.holdsUnder(each.getKey()));

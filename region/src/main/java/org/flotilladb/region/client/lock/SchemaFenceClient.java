@@ -63,33 +63,53 @@ public final class SchemaFenceClient {
     }
 
     public CompletableFuture<Void> run() {
-        return run(false).thenApply(raised -> null);
+        return run(RaiseFenceRequest.getDefaultInstance()).thenApply(raised -> null);
     }
 
     /**
-     * Raises the fence, but stops at the first Region where another transaction holds a lock and has not started to
-     * commit.
+     * Raises the fence, unless another transaction holds a lock and has not started to commit.
      *
      * @return the locked key, or null if all Regions raised the fence
      */
     public CompletableFuture<byte[]> runUnlessLocked() {
-        return run(true);
+        return run(RaiseFenceRequest.newBuilder().setUnlessLocked(true).build());
     }
 
-    private CompletableFuture<byte[]> run(boolean unlessLocked) {
+    /**
+     * Like {@link #runUnlessLocked}, but heeds only transactions with locks of FOR UPDATE. It waits for them half of its time, because
+     * new writers of the table wait meanwhile, usually with the same limit.
+     */
+    public CompletableFuture<byte[]> runUnlessGuarded() {
+        return runAfterGuards(client.nowNs() + waitMs * 500_000L);
+    }
+
+    private CompletableFuture<byte[]> runAfterGuards(long untilNs) {
+        return run(RaiseFenceRequest.newBuilder().setUnlessGuarded(true).build())
+                .thenCompose(locked -> locked == null || client.nowNs() >= untilNs
+                        ? CompletableFuture.completedFuture(locked)
+                        : client.later(backoff.nextNs(), () -> runAfterGuards(untilNs)));
+    }
+
+    private CompletableFuture<byte[]> run(RaiseFenceRequest condition) {
+        lockedKey = null;
         return client.placement().timestamp().thenCompose(timestamp -> {
-            RegionRequest.Builder raise = RegionRequest.newBuilder()
-                    .setRaiseFence(RaiseFenceRequest.newBuilder()
-                            .setUnlessLocked(unlessLocked)
-                            .setFence(Fence.newBuilder()
-                                    .setPrefix(ProtoBytes.wrap(prefix))
-                                    .setTimestamp(timestamp)));
-            return walk(from -> raise(from, raise)).thenCompose(raised -> {
-                long untilNs = client.nowNs() + waitMs * 1_000_000L;
-                return lockedKey != null || client.environment().failPoints().hit("fence-locks-unseen")
-                        ? CompletableFuture.completedFuture(lockedKey)
-                        : walk(from -> awaitLocks(from, timestamp, untilNs)).thenApply(waited -> null);
-            });
+            RaiseFenceRequest request = condition.toBuilder()
+                    .setFence(Fence.newBuilder()
+                            .setPrefix(ProtoBytes.wrap(prefix))
+                            .setTimestamp(timestamp))
+                    .build();
+            // A fence in the Regions before that of a lock would fail its holder.
+            CompletableFuture<Void> looked = request.getUnlessLocked() || request.getUnlessGuarded()
+                    ? walk(from -> raise(from, request.toBuilder().setDryRun(true)))
+                    : CompletableFuture.completedFuture(null);
+            return looked.thenCompose(done -> walk(from -> raise(from, request.toBuilder())))
+                    .thenCompose(raised -> {
+                        long untilNs = client.nowNs() + waitMs * 1_000_000L;
+                        return client.environment().failPoints().hit("fence-locks-unseen")
+                                ? CompletableFuture.completedFuture(null)
+                                : walk(from -> awaitLocks(from, timestamp, untilNs));
+                    })
+                    .thenApply(waited -> lockedKey);
         });
     }
 
@@ -106,7 +126,9 @@ public final class SchemaFenceClient {
 
             @Override
             public boolean hasNext() {
-                return next.length > 0 && (end.length == 0 || Arrays.compareUnsigned(next, end) < 0);
+                return lockedKey == null
+                        && next.length > 0
+                        && (end.length == 0 || Arrays.compareUnsigned(next, end) < 0);
             }
 
             @Override
@@ -117,12 +139,12 @@ public final class SchemaFenceClient {
         return ConcurrentRequests.run(() -> steps, 1);
     }
 
-    private CompletableFuture<byte[]> raise(byte[] from, RegionRequest.Builder request) {
+    private CompletableFuture<byte[]> raise(byte[] from, RaiseFenceRequest.Builder fence) {
+        RegionRequest.Builder request = RegionRequest.newBuilder().setRaiseFence(fence);
         return client.callKey(from, request, client.router().deadlineNs()).thenApply(response -> {
             RaiseFenceResponse raised = response.getRaiseFence();
             if (raised.hasLocked()) {
                 lockedKey = raised.getLocked().getKey().toByteArray();
-                return end;
             }
             return raised.getNext().toByteArray();
         });

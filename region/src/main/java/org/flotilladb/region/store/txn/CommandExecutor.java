@@ -525,13 +525,19 @@ public final class CommandExecutor {
             command.answer.accept(done);
             return;
         }
-        LockInfo locked = request.getUnlessLocked()
-                ? txn.memoryLocks.firstWithPrefix(fence.getPrefix().toByteArray())
+        boolean heedsLocks = request.getUnlessLocked()
+                || (request.getUnlessGuarded() && !store.failPoints().hit("fence-passes-guard"));
+        LockInfo locked = heedsLocks
+                ? txn.memoryLocks.anyWithPrefix(fence.getPrefix().toByteArray(), !request.getUnlessLocked())
                 : null;
         if (locked != null) {
             command.answer.accept(RegionResponse.newBuilder()
                     .setRaiseFence(RaiseFenceResponse.newBuilder().setLocked(locked))
                     .build());
+            return;
+        }
+        if (request.getDryRun()) {
+            command.answer.accept(done);
             return;
         }
         txn.fences.proposes(txn.region(), fence);

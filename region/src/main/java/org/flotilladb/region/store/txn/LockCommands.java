@@ -185,7 +185,10 @@ final class LockCommands {
                 return;
             }
         }
-        if (keys.isEmpty() || !keys.stream().allMatch(key -> isUnbroken(key, request))) {
+        // After a fence, the row may have moved to another key, which this lock does not protect.
+        boolean isFenced = txn.fences.rejects(txn.region(), request.getPlannedList())
+                && !store.failPoints().hit("fenced-guard-copied");
+        if (keys.isEmpty() || isFenced || !keys.stream().allMatch(key -> isUnbroken(key, request))) {
             answerLocks(
                     command,
                     LockKeysResponse.newBuilder()

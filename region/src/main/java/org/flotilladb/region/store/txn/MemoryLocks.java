@@ -34,6 +34,9 @@ final class MemoryLocks {
         /** Whether commits of other transactions may rely on some of these locks. */
         boolean guards;
 
+        /** Whether they may come to rely on them, because a lock was requested for FOR UPDATE. */
+        boolean mayGuard;
+
         /** Whether the locks are about to be released without the consent of the transaction. */
         boolean hasEnded;
 
@@ -124,13 +127,17 @@ final class MemoryLocks {
                 .build();
     }
 
-    /** The first lock on a key with the prefix, or null. */
-    LockInfo firstWithPrefix(byte[] prefix) {
-        byte[] key = locks.ceilingKey(prefix);
-        boolean matches = key != null
-                && key.length >= prefix.length
-                && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
-        return matches ? info(key) : null;
+    /** A lock on a key with the prefix, or null. With {@code onlyGuards}, one of a transaction with locks of FOR UPDATE. */
+    LockInfo anyWithPrefix(byte[] prefix, boolean onlyGuards) {
+        for (LockHolder holder : holders.values()) {
+            byte[] key = !onlyGuards || holder.guards || holder.mayGuard ? holder.keys.ceiling(prefix) : null;
+            if (key != null
+                    && key.length >= prefix.length
+                    && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)) {
+                return info(key);
+            }
+        }
+        return null;
     }
 
     /** Locks a key that no other transaction holds. The caller {@link LockHolder#extend extends} the holder. */

@@ -154,6 +154,7 @@ public final class RegionTransactions {
                 request.hasOwner() ? request.getOwner() : null,
                 grant);
         lock.holder.extend(nowNs, request.getTtlMs());
+        lock.holder.mayGuard |= request.getForUpdate();
         return lock;
     }
 

@@ -7,6 +7,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.flotilladb.tools.simulation.runtime.FaultCounts;
+import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Checks mutual exclusion. The holders of one lock of FOR UPDATE count in other transactions, so no number may be committed
@@ -25,10 +26,39 @@ public final class MutexOracle {
 
     private long attempts;
 
+    /** Stands for the catalog: the number of the table with the locked row. */
+    private int table;
+
+    /** The client that has announced a change of this table, or null. */
+    private SimNode definer;
+
     public MutexOracle(SimHistory history, FaultCounts counts, boolean hasFaults) {
         this.history = history;
         this.counts = counts;
         this.hasFaults = hasFaults;
+    }
+
+    /** The key prefix of the table with the locked row. */
+    String table() {
+        return WorkloadKeys.branch(WorkloadKeys.BRANCHES - 2) + "km" + table + "/";
+    }
+
+    boolean isAnnounced() {
+        return definer != null && !definer.dead();
+    }
+
+    /** Returns false if another change of the table runs. */
+    boolean announce(SimNode client) {
+        if (isAnnounced()) {
+            return false;
+        }
+        definer = client;
+        return true;
+    }
+
+    void altered(boolean isFenced) {
+        definer = null;
+        table += isFenced ? 1 : 0;
     }
 
     void locked(Transaction transaction) {

@@ -14,12 +14,12 @@ import org.flotilladb.tools.simulation.runtime.SimNode;
 /**
  * A session that takes one lock of FOR UPDATE, and counts in other transactions while it has it, as a migration tool does. Each
  * client writes only its own cell, and the count is the highest cell. So nothing but the lock keeps two clients from committing
- * the same number.
+ * the same number. Sometimes the session moves the locked row to a new table instead, as ALTER TABLE does.
  */
 public final class MutexSession {
     private static final long LOCK_WAIT_MS = 5000;
+    private static final long FENCE_WAIT_MS = 200;
     private static final long MS = 1_000_000L;
-    private static final byte[] MUTEX = WorkloadKeys.bytes(WorkloadKeys.branch(WorkloadKeys.BRANCHES - 2) + "km");
     private static final String CELLS = WorkloadKeys.branch(1) + "kc";
 
     private final TransactionClient client;
@@ -69,19 +69,42 @@ public final class MutexSession {
                 return;
             }
             busy = true;
-            Transaction mutex = begin();
-            var unused = mutex.lockForUpdate(MUTEX, LOCK_WAIT_MS, this)
-                    // Locks protect nothing else before all nodes are upgraded.
-                    .thenCompose(value -> mutex.guardLocks() == 0 ? think() : hold(mutex))
-                    .thenCompose(done -> random.nextInt(2) == 0 ? commit(mutex) : think())
-                    .whenComplete((done, failure) -> {
-                        if (!node.dead()) {
-                            mutex.rollback();
-                            busy = false;
-                            pause();
-                        }
-                    });
+            boolean alters = random.nextInt(8) == 0 && judge.announce(node);
+            var unused = (alters ? alterTable() : useLock()).whenComplete((done, failure) -> {
+                if (!node.dead()) {
+                    busy = false;
+                    pause();
+                }
+            });
         });
+    }
+
+    private CompletableFuture<?> alterTable() {
+        return client.raiseFenceUnlessGuarded(WorkloadKeys.bytes(judge.table()), FENCE_WAIT_MS)
+                .whenComplete((locked, failure) -> {
+                    if (!node.dead()) {
+                        judge.altered(failure == null && locked == null);
+                    }
+                });
+    }
+
+    private CompletableFuture<?> useLock() {
+        Transaction mutex = begin();
+        return mutex.readTs()
+                .thenCompose(ts -> judge.isAnnounced() ? think() : lockAndWork(mutex))
+                .whenComplete((done, failure) -> {
+                    if (!node.dead()) {
+                        mutex.rollback();
+                    }
+                });
+    }
+
+    private CompletableFuture<Void> lockAndWork(Transaction mutex) {
+        mutex.plans(WorkloadKeys.bytes(judge.table()));
+        return mutex.lockForUpdate(WorkloadKeys.bytes(judge.table() + "m"), LOCK_WAIT_MS, this)
+                // Locks protect nothing else before all nodes are upgraded.
+                .thenCompose(value -> mutex.guardLocks() == 0 ? think() : hold(mutex))
+                .thenCompose(done -> random.nextInt(2) == 0 ? commit(mutex) : think());
     }
 
     private Transaction begin() {
