@@ -213,6 +213,16 @@ public class ConcurrentDdlTest {
         writer.setAutoCommit(false);
         run(writer, "UPDATE T SET V = 7 WHERE ID = 1");
         FutureTask<String> waiting = inBackground(ddl, "CREATE INDEX I ON T(V)");
+        awaitClaimOfTable();
+        check(other, "SELECT COUNT(*) FROM T", "2");
+        run(other, "CREATE LOCAL TEMPORARY TABLE L(ID INT)", "INSERT INTO L VALUES (1)");
+        assertFalse(waiting.isDone());
+        writer.commit();
+        assertEquals("done", waiting.get());
+        check(other, "SELECT ID FROM T WHERE V = 7", "1");
+    }
+
+    private void awaitClaimOfTable() throws SQLException {
         KeySpaceTable table =
                 (KeySpaceTable) mirror(other).database().getMainSchema().findTableOrView(null, "T");
         while (!((FlotillaDatabase) process)
@@ -221,12 +231,24 @@ public class ConcurrentDdlTest {
                 .isClaimed()) {
             Thread.onSpinWait();
         }
-        check(other, "SELECT COUNT(*) FROM T", "2");
-        run(other, "CREATE LOCAL TEMPORARY TABLE L(ID INT)", "INSERT INTO L VALUES (1)");
-        assertFalse(waiting.isDone());
-        writer.commit();
+    }
+
+    @Test
+    void newLockerYieldsToDdlOnlyUntilItsTimeout() throws Exception {
+        SqlSession holder = fixture.session(process);
+        holder.setAutoCommit(false);
+        check(holder, "SELECT V FROM T WHERE ID = 1 FOR UPDATE", "1");
+        run(ddl, "SET LOCK_TIMEOUT 60000");
+        FutureTask<String> waiting = inBackground(ddl, "CREATE INDEX I ON T(V)");
+        awaitClaimOfTable();
+        run(other, "SET LOCK_TIMEOUT 1");
+        other.setAutoCommit(false);
+
+        check(other, "SELECT ID FROM T WHERE ID = 2 FOR UPDATE", "2");
+
+        other.commit();
+        holder.commit();
         assertEquals("done", waiting.get());
-        check(other, "SELECT ID FROM T WHERE V = 7", "1");
     }
 
     @Test
@@ -414,14 +436,7 @@ public class ConcurrentDdlTest {
         writer.setAutoCommit(false);
         run(writer, "UPDATE T SET V = 7 WHERE ID = 1");
         FutureTask<String> altering = inBackground(ddl, "ALTER TABLE T ADD COLUMN C INT DEFAULT 5");
-        KeySpaceTable table =
-                (KeySpaceTable) mirror(other).database().getMainSchema().findTableOrView(null, "T");
-        while (!((FlotillaDatabase) process)
-                .tableResources()
-                .lock(table.physicalId())
-                .isClaimed()) {
-            Thread.onSpinWait();
-        }
+        awaitClaimOfTable();
         other.setAutoCommit(false);
         FutureTask<Void> inserting = new FutureTask<>(() -> {
             run(other, "INSERT INTO T(V) VALUES (3)");
