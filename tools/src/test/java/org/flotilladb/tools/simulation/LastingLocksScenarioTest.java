@@ -462,6 +462,17 @@ class LastingLocksScenarioTest extends ReadScenario {
         assertFalse(holderOutlastsDdl(false, "fence-passes-guard"));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSFER", "SPLIT", "MERGE"})
+    void youngLockOfForUpdatePreventsFenceAfterOrderlyEvent(OrderlyEvent event) {
+        form();
+        plannedForUpdate();
+        // So that it cannot ask for a copy.
+        cutOffProcess();
+        cause(event);
+        assertFalse(raisesFence());
+    }
+
     private FailureKind workAfterCrashAndDdl(String... bugs) {
         form(bugs);
         plannedForUpdate();

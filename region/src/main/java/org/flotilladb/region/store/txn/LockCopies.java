@@ -96,6 +96,7 @@ public final class LockCopies {
             byte[] value = LockCopy.newBuilder()
                     .setGrant(lock.grant)
                     .setGuards(holder.guards)
+                    .setForUpdate(holder.mayGuard)
                     .build()
                     .toByteArray();
             LockRecord copy = new LockRecord(
@@ -176,6 +177,7 @@ public final class LockCopies {
                     RowLock lock = locks.acquire(key, NO_KEY, record.startTs(), record.owner(), copy.getGrant());
                     lock.noteCopy();
                     lock.holder.guards |= copy.getGuards();
+                    lock.holder.mayGuard |= copy.getForUpdate();
                     lock.holder.extend(sinceNs, record.ttlMs());
                 }
             }
