@@ -387,7 +387,7 @@ final class TransactionLocks {
                 .setWaitMs(waitMs)
                 .setReadsNewest(attempt.readsNewest)
                 .setIfPresent(attempt.ifPresent)
-                .setForUpdate(attempt.guardingThread != null);
+                .setForUpdate(attempt.guardingThread != null && owner != null);
         transaction.plans().forEach(lock::addPlanned);
         part.forEach(key -> lock.addKeys(ProtoBytes.wrap(key)));
         if (attempt.liveOwner != 0) {
