@@ -205,7 +205,7 @@ class SimulationTest {
 
     @Test
     void seedHasSameRunOnRocksDbAndMemoryStore() {
-        SimulationSettings settings = SimulationSettings.of(7).withWorkMs(3000);
+        SimulationSettings settings = SimulationSettings.of(10).withWorkMs(3000);
         assertEquals(
                 SimulationRunner.run(settings).toString(), onRocks(settings).toString());
     }
