@@ -15,6 +15,10 @@ public enum Shortcut {
     STREAMED_INSERT,
     /** A view or derived table passes its rows one by one. */
     STREAMED_VIEW,
+    /** A query of one row by a unique key does not watch the size of its result. */
+    KEY_LOOKUP,
+    /** The same through views, which then keep no result unless they have a subquery. */
+    VIEW_LOOKUP,
     /** A query runs without its clauses, because its result is large. */
     LARGE_RESULT,
     /** The rows of a result move to temporary files. */

@@ -172,6 +172,9 @@ public final class StatementGrammar {
         }
         QueryGrammar grammar = new QueryGrammar(random, usable, true);
         String table = TABLES.get(random.nextInt(TABLES.size()));
+        if (random.nextInt(12) == 0) {
+            return lookup(grammar, table);
+        }
         int kind = random.nextInt(100);
         if (kind < 22) {
             return query(grammar, within(300, MAX_COST, () -> grammar.query(2)).sql());
@@ -201,6 +204,13 @@ public final class StatementGrammar {
                         + grammar.order(),
                 Form.SORTED_QUERY,
                 null);
+    }
+
+    /** The join uses the same plan of the view as the lookup does, but for many rows. */
+    private Generated lookup(QueryGrammar grammar, String table) {
+        String source = grammar.oneOf(table, table, "whole", "v1", "(SELECT id, a, b FROM whole)");
+        String value = grammar.oneOf("b", "b", "(SELECT SUM(w.b) FROM t2 LEFT JOIN whole w ON w.id = t2.a)");
+        return new Generated("SELECT a, " + value + " FROM " + source + " x WHERE id = ?", Form.QUERY, null);
     }
 
     private Generated special(QueryGrammar grammar, String table) {

@@ -54,11 +54,13 @@ public final class LargeResults implements QueryRunner {
             plan = new WeakReference<>(query);
             isLookup = KeyLookups.isLookup(query);
         }
+        boolean readsTable = query instanceof Select select
+                && !(select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex);
         if (isLookup) {
+            (readsTable ? Shortcut.KEY_LOOKUP : Shortcut.VIEW_LOOKUP).count();
             return false;
         }
-        if (query instanceof Select select
-                && !(select.getTopTableFilter().getIndex() instanceof QueryExpressionIndex)) {
+        if (readsTable && query instanceof Select select) {
             // H2 keeps groups and windows on the heap, also for its file databases.
             boolean collects = select.isGroupQuery() && !H2Queries.hasSortedGroups(select);
             if (collects || select.isWindowQuery() || stopsEarly(session, select)) {
