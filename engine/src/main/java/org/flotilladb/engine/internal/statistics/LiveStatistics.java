@@ -29,6 +29,11 @@ public final class LiveStatistics {
     private long committedRows;
     private long committedChanges;
 
+    /** The same since the start, including what is stored. */
+    private long totalRows;
+
+    private long totalChanges;
+
     private LiveStatistics(long baseRows, boolean isCounted, Runnable onManyChanges) {
         this.baseRows = baseRows;
         this.isCounted = isCounted;
@@ -90,6 +95,8 @@ public final class LiveStatistics {
             synchronized (this) {
                 committedRows += rows;
                 committedChanges += changes;
+                totalRows += rows;
+                totalChanges += changes;
                 many = shouldStore(FEW_ROWS);
             }
             openRows.addAndGet(-rows);
@@ -141,8 +148,10 @@ public final class LiveStatistics {
      *
      * @param countedRows the number of rows before these changes; negative if unknown
      * @param analysis the last analysis that this process knows
+     * @param totalRows with {@code totalChanges}, the sums of all commits of this process so far
      */
-    public record Unstored(long rows, long changes, long countedRows, long analysis) {
+    public record Unstored(
+            long rows, long changes, long countedRows, long analysis, long totalRows, long totalChanges) {
         /** The statistics including these changes; null if the table must be analyzed first. */
         public StoredStatistics addTo(StoredStatistics there) {
             if (there != null) {
@@ -187,13 +196,19 @@ public final class LiveStatistics {
 
     public synchronized Unstored unstored() {
         return new Unstored(
-                committedRows, committedChanges, isCounted ? baseRows : -1, stored == null ? 0 : stored.analysis());
+                committedRows,
+                committedChanges,
+                isCounted ? baseRows : -1,
+                stored == null ? 0 : stored.analysis(),
+                totalRows,
+                totalChanges);
     }
 
     /** Replaces the statistics with those of the key space, which contain these changes. */
     public synchronized void stored(StoredStatistics newest, Unstored contained) {
-        committedRows -= contained.rows();
-        committedChanges -= contained.changes();
+        // ANALYZE and the background job may both store the same changes, which must not be subtracted twice.
+        committedRows = totalRows - contained.totalRows();
+        committedChanges = totalChanges - contained.totalChanges();
         replace(newest);
     }
 }

@@ -56,6 +56,30 @@ class LiveStatisticsTest {
     }
 
     @Test
+    void rowsThatBothTheJobAndAnAnalysisStoreAreKept() {
+        table.loaded(THOUSAND);
+        commit(500);
+        Unstored ofJob = table.toStore(false);
+        Unstored ofAnalysis = table.unstored();
+        table.stored(ofJob.addTo(THOUSAND), ofJob);
+        commit(3);
+        table.stored(new StoredStatistics(2, 1500, 0, List.of(100)), ofAnalysis);
+        assertEquals(1503, table.rows());
+        assertEquals(3, table.unstored().changes());
+    }
+
+    @Test
+    void rowsOfAnAnalysisThatIsLoadedBeforeItEndsAreKept() {
+        table.loaded(THOUSAND);
+        commit(500);
+        Unstored ofAnalysis = table.unstored();
+        StoredStatistics counted = new StoredStatistics(2, 1500, 0, List.of(100));
+        table.loaded(counted);
+        table.stored(counted, ofAnalysis);
+        assertEquals(1500, table.rows());
+    }
+
+    @Test
     void rowsInAnalysisOfAnotherProcessAreNotAddedAgain() {
         table.loaded(THOUSAND);
         commit(500);
