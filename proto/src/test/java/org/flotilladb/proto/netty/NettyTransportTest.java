@@ -382,13 +382,22 @@ class NettyTransportTest {
             assertEquals(Failure.Kind.LOST, written.failure().kind());
             Failure silence = withoutHandshake.failure();
             assertEquals(Failure.Kind.NOT_SENT, silence.kind());
+            // The thread that has reported these failures may still be ending all requests, and would include the next.
+            for (var thread : transport.threads().group()) {
+                thread.submit(() -> {}).get();
+            }
             for (NettyTransport each : List.of(transport, sibling)) {
                 assertEquals(
                         silence,
                         each.ask(door.address(), HELD, LONG_MS).getNow(null).failure());
             }
             door.open.complete(null);
-            requestUntilResponse(door.address());
+            while (ask(door.address(), STATUS_REQUEST, LONG_MS).get() instanceof Failure failure) {
+                // A connection that ends just now reports a request as lost even if it was about to refuse it.
+                assertTrue(
+                        failure.kind() == Failure.Kind.NOT_SENT || failure.kind() == Failure.Kind.LOST,
+                        failure.toString());
+            }
             assertNull(
                     sibling.ask(door.address(), STATUS_REQUEST, LONG_MS).get().failure());
             node.held.take();
