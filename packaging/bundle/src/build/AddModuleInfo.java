@@ -18,7 +18,7 @@ import org.objectweb.asm.Opcodes;
 final class AddModuleInfo {
     private static final List<String> REQUIRED = List.of(
             "java.compiler", "java.management", "java.naming", "java.scripting", "jdk.httpserver", "jdk.management",
-            "jdk.net",
+            "java.net.http", "jdk.net",
             "jdk.unsupported", "org.slf4j", "rocksdbjni");
 
     /** Used if the application has them. Spring and other automatic modules are readable through rocksdbjni, which is one, too. */
