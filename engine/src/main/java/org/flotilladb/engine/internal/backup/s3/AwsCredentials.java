@@ -1,10 +1,12 @@
 package org.flotilladb.engine.internal.backup.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,6 @@ import java.util.stream.Collectors;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** Finds the keys of this process, and signs requests with Signature Version 4. Immutable. */
 final class AwsCredentials {
@@ -86,7 +87,8 @@ final class AwsCredentials {
             XmlElement keys = response.document("AssumeRoleWithWebIdentityResponse")
                     .child("AssumeRoleWithWebIdentityResult")
                     .child("Credentials");
-            var found = new AwsCredentials(keys.text("AccessKeyId"), keys.text("SecretAccessKey"), keys.text("SessionToken"));
+            var found = new AwsCredentials(
+                    keys.text("AccessKeyId"), keys.text("SecretAccessKey"), keys.text("SessionToken"));
             Instant expiration = Instant.parse(keys.text("Expiration"));
             lastRole = new AssumedRole(source, found, expiration.minus(RENEWAL_MARGIN));
             return found;
@@ -106,7 +108,8 @@ final class AwsCredentials {
     }
 
     /** Returns all headers to send. The given ones have names in lower case, and the query is from {@link #query}. */
-    Map<String, String> sign(String method, URI uri, Map<String, String> given, ByteBuffer body, String region, Instant now) {
+    Map<String, String> sign(
+            String method, URI uri, Map<String, String> given, ByteBuffer body, String region, Instant now) {
         String time = TIME.format(now);
         String bodyHash = sha256(body);
         Map<String, String> headers = new TreeMap<>(given);

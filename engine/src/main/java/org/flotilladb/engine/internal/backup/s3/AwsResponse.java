@@ -1,12 +1,14 @@
 package org.flotilladb.engine.internal.backup.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.time.Duration;
@@ -16,7 +18,6 @@ import java.util.Set;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** The response to one attempt. Each failure is a {@link BucketException} or an interrupt. Used by one thread. */
 final class AwsResponse implements AutoCloseable {
@@ -25,7 +26,8 @@ final class AwsResponse implements AutoCloseable {
     private static final long MAX_DOCUMENT_NS = TimeUnit.MINUTES.toNanos(15);
 
     private static final int MIN_UPLOAD_BYTES_PER_TIMEOUT = 2 << 20;
-    private static final Set<String> TRANSIENT_CODES = Set.of("RequestTimeout", "OperationAborted", "Throttling", "IDPCommunicationError");
+    private static final Set<String> TRANSIENT_CODES =
+            Set.of("RequestTimeout", "OperationAborted", "Throttling", "IDPCommunicationError");
 
     private final HttpResponse<?> head;
     private final TimedBody body = new TimedBody();
@@ -40,7 +42,8 @@ final class AwsResponse implements AutoCloseable {
     }
 
     /** Sends a request, and throws unless its status is a success. Messages omit the token, which a server may quote. */
-    static AwsResponse to(HttpRequest.Builder builder, AwsSettings settings, long timeoutMs, String token) throws IOException {
+    static AwsResponse to(HttpRequest.Builder builder, AwsSettings settings, long timeoutMs, String token)
+            throws IOException {
         long sizeBytes = builder.build().bodyPublisher().orElseThrow().contentLength();
         // This timeout covers the upload, and ends with the headers of the response.
         Duration timeout = Duration.ofMillis(timeoutMs + timeoutMs * sizeBytes / MIN_UPLOAD_BYTES_PER_TIMEOUT);
@@ -65,7 +68,8 @@ final class AwsResponse implements AutoCloseable {
     }
 
     /** Returns a buffer with the next bytes of the body, or null at its end. */
-    @Nullable ByteBuffer next() throws IOException {
+    @Nullable
+    ByteBuffer next() throws IOException {
         try {
             return body.next(timeoutMs);
         } catch (IOException e) {
@@ -107,7 +111,9 @@ final class AwsResponse implements AutoCloseable {
         int status = head.statusCode();
         String code = error.text("Code");
         // An error with the status 200 happened after the server had accepted the request.
-        boolean isTransient = (status >= 500 && status != 501) || Set.of(200, 408, 429).contains(status) || TRANSIENT_CODES.contains(code);
+        boolean isTransient = (status >= 500 && status != 501)
+                || Set.of(200, 408, 429).contains(status)
+                || TRANSIENT_CODES.contains(code);
         String region = head.headers().firstValue("x-amz-bucket-region").orElse(error.text("Region"));
         String remedy = switch (status / 100 == 3 ? "Redirect" : code) {
             case "Redirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException" ->
@@ -122,16 +128,17 @@ final class AwsResponse implements AutoCloseable {
         };
         String detail = error.text("Message");
         detail = (token.isEmpty() ? detail : detail.replace(token, "***")).replaceAll("\\s+", " ");
-        String cause = head.uri().getAuthority() + " answered " + head.request().method() + " with " + (status + " " + code).strip()
-                + (detail.isEmpty() ? "" : String.format(" (%.400s)", detail));
+        String cause = head.uri().getAuthority() + " answered " + head.request().method() + " with "
+                + (status + " " + code).strip() + (detail.isEmpty() ? "" : String.format(" (%.400s)", detail));
         return new BucketException(cause + "; " + remedy, code, isTransient);
     }
 
     private static BucketException broken(URI uri, IOException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
-                return new BucketException("the certificate of " + uri.getAuthority() + " is not accepted (" + cause.getMessage()
-                        + "); check the host name, or set AWS_CA_BUNDLE to the file of its authority");
+                return new BucketException(
+                        "the certificate of " + uri.getAuthority() + " is not accepted (" + cause.getMessage()
+                                + "); check the host name, or set AWS_CA_BUNDLE to the file of its authority");
             }
         }
         // The HTTP client gives no message if it cannot connect.

@@ -4,8 +4,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
@@ -49,24 +49,34 @@ record BucketClient(String bucket, AwsSettings settings, long timeoutMs, long fi
         return new InterruptedIOException("the thread was interrupted");
     }
 
-    AwsResponse send(String method, String key, Map<String, String> query, Map<String, String> headers) throws IOException {
+    AwsResponse send(String method, String key, Map<String, String> query, Map<String, String> headers)
+            throws IOException {
         return send(method, key, query, headers, new byte[0], 0);
     }
 
     /** Makes one attempt. An empty key addresses the bucket. The caller finishes or closes the response. */
-    AwsResponse send(String method, String key, Map<String, String> query, Map<String, String> headers, byte[] body, int sizeBytes)
+    AwsResponse send(
+            String method,
+            String key,
+            Map<String, String> query,
+            Map<String, String> headers,
+            byte[] body,
+            int sizeBytes)
             throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw interrupted();
         }
         AwsCredentials credentials = AwsCredentials.of(settings, timeoutMs);
-        String url = settings.bucketUrl(bucket) + "/" + AwsCredentials.encode(key).replace("%2F", "/");
+        String url =
+                settings.bucketUrl(bucket) + "/" + AwsCredentials.encode(key).replace("%2F", "/");
         URI uri = URI.create(query.isEmpty() ? url : url + "?" + AwsCredentials.query(query));
         // The publisher for arrays would copy the whole body at once.
         var stream = BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body, 0, sizeBytes));
         var publisher = sizeBytes == 0 ? BodyPublishers.noBody() : BodyPublishers.fromPublisher(stream, sizeBytes);
         HttpRequest.Builder request = HttpRequest.newBuilder(uri).method(method, publisher);
-        credentials.sign(method, uri, headers, ByteBuffer.wrap(body, 0, sizeBytes), settings.region(), Instant.now()).forEach(request::header);
+        credentials
+                .sign(method, uri, headers, ByteBuffer.wrap(body, 0, sizeBytes), settings.region(), Instant.now())
+                .forEach(request::header);
         return AwsResponse.to(request, settings, timeoutMs, credentials.token);
     }
 

@@ -22,6 +22,7 @@ public final class BucketException extends IOException {
     }
 
     static BucketException unexpected(String defect) {
-        return new BucketException("the server's response " + defect + "; check that AWS_ENDPOINT_URL names an S3 server");
+        return new BucketException(
+                "the server's response " + defect + "; check that AWS_ENDPOINT_URL names an S3 server");
     }
 }

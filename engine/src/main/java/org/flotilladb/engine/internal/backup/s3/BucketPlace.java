@@ -37,12 +37,15 @@ public final class BucketPlace implements BackupPlace {
         require(location.regionMatches(true, 0, SCHEME, 0, SCHEME.length()), "must begin with s3://.");
         String path = location.substring(SCHEME.length()) + (location.endsWith("/") ? "" : "/");
         String bucket = path.substring(0, Math.max(0, path.indexOf('/')));
-        require(!bucket.contains(":") && !bucket.contains("@") && !path.contains("?"),
+        require(
+                !bucket.contains(":") && !bucket.contains("@") && !path.contains("?"),
                 "cannot have credentials, a port or a query: write s3://bucket/prefix, and set AWS_ACCESS_KEY_ID, "
                         + "AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL.");
-        require(bucket.matches("[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]") && !bucket.contains(".."),
+        require(
+                bucket.matches("[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]") && !bucket.contains(".."),
                 "needs a name of 3 to 63 lowercase letters, digits, periods or hyphens, as in s3://my-backups/shop.");
-        require(!path.matches("(?s).*(/\\.{0,2}/|\\p{Cntrl}).*"),
+        require(
+                !path.matches("(?s).*(/\\.{0,2}/|\\p{Cntrl}).*"),
                 "cannot have control characters, or a segment that is empty, '.' or '..': correct the prefix.");
         BucketClient client = new BucketClient(bucket, AwsSettings.OF_PROCESS, TIMEOUT_MS, FIRST_PAUSE_MS);
         return new BucketPlace(client, path.substring(bucket.length() + 1));
@@ -69,7 +72,8 @@ public final class BucketPlace implements BackupPlace {
         Set<String> names = new LinkedHashSet<>();
         Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));
         for (int count = 0; count < MAX_PAGES; count++) {
-            XmlElement page = client.retry(() -> client.send("GET", "", query, Map.of()).document("ListBucketResult"));
+            XmlElement page =
+                    client.retry(() -> client.send("GET", "", query, Map.of()).document("ListBucketResult"));
             for (XmlElement object : page.children("Contents")) {
                 names.add(nameOf(object.text("Key")));
             }
@@ -126,7 +130,8 @@ public final class BucketPlace implements BackupPlace {
             throw new IllegalArgumentException("a request without the name of a file could delete the bucket");
         }
         try {
-            client.retry(() -> client.send("DELETE", prefix + name, Map.of(), Map.of()).finish());
+            client.retry(() ->
+                    client.send("DELETE", prefix + name, Map.of(), Map.of()).finish());
         } catch (BucketException e) {
             if (!e.code.equals("NoSuchKey")) {
                 throw e;

@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.backup.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -9,7 +11,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** Writes an object with one request, or in parts. It keeps one part in memory. Used by one thread. */
 final class BucketUpload implements BackupPlace.NewFile {
@@ -94,7 +95,8 @@ final class BucketUpload implements BackupPlace.NewFile {
 
     private String initiate() throws IOException {
         AwsResponse response = client.send("POST", key, Map.of("uploads", ""), Map.of(WRITER_HEADER, writerId));
-        return required(response.document("InitiateMultipartUploadResult").text("UploadId"), "UploadId");
+        // The server of rclone has another name for the root element than Amazon.
+        return required(XmlElement.parse(response.finish()).text("UploadId"), "UploadId");
     }
 
     private String put(Map<String, String> query) throws IOException {
@@ -145,7 +147,8 @@ final class BucketUpload implements BackupPlace.NewFile {
         try {
             // One page has 1,000 uploads. The next backup discards the rest.
             AwsResponse response = client.send("GET", "", Map.of("uploads", "", "prefix", prefix), Map.of());
-            for (XmlElement upload : response.document("ListMultipartUploadsResult").children("Upload")) {
+            for (XmlElement upload :
+                    response.document("ListMultipartUploadsResult").children("Upload")) {
                 String other = upload.text("Key");
                 String name = other.substring(other.lastIndexOf('/') + 1);
                 if (other.equals(prefix + name) && !upload.text("UploadId").equals(uploadId) && names.test(name)) {

@@ -25,7 +25,8 @@ final class SharedHttpClient {
         String file = settings.get("aws.caBundle", "AWS_CA_BUNDLE");
         if (client == null || !file.equals(trustedFile)) {
             // With HTTP/2, idle downloads would fill large buffers and block the others on their connection.
-            HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(10));
+            HttpClient.Builder builder =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(10));
             client = (file.isEmpty() ? builder : builder.sslContext(trusting(file))).build();
             trustedFile = file;
         }

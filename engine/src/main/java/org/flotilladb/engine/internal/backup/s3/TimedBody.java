@@ -12,18 +12,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a response. The JDK's own stream has no timeout, and ignores interrupts in Java 17. This one requests buffers only when the
- * reader has used up the earlier ones. One thread reads it.
+ * The body of a response. The JDK's own stream has no timeout, and ignores interrupts in Java 17. This one stays at most one delivery
+ * ahead of the reader. One thread reads it.
  */
 final class TimedBody implements Flow.Subscriber<List<ByteBuffer>> {
-    private record Signal(List<ByteBuffer> buffers, boolean isLast, @Nullable Throwable failure) {}
+    private record Signal(
+            List<ByteBuffer> buffers,
+            boolean isLast,
+            @Nullable Throwable failure) {}
 
     private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
     private final BlockingQueue<Signal> signals = new LinkedBlockingQueue<>();
     private Signal current = new Signal(List.of(), false, null);
 
     /** Returns a buffer with the next bytes, or null at the end. */
-    @Nullable ByteBuffer next(long timeoutMs) throws IOException, InterruptedException {
+    @Nullable
+    ByteBuffer next(long timeoutMs) throws IOException, InterruptedException {
         while (true) {
             for (ByteBuffer buffer : current.buffers()) {
                 if (buffer.hasRemaining()) {

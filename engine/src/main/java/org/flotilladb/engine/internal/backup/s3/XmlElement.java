@@ -1,5 +1,7 @@
 package org.flotilladb.engine.internal.backup.s3;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.w3c.dom.Node;
 import org.xml.sax.SAXException;
 import org.xml.sax.helpers.DefaultHandler;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** An element of a response. A missing element has no name, text or children. Used by one thread. */
 record XmlElement(@Nullable Node node) {
