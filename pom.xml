@@ -95,7 +95,7 @@
     <test.verification>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.verification>
     <test.argLine>${test.verification} -Xmx1500m -Xms256m -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:TieredStopAtLevel=${test.compilerLevel}</test.argLine>
     <!-- .ci/run and .ci/campaign run the tests with these tags. -->
-    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations</test.excludedGroups>
+    <test.excludedGroups>process,heavy,simulation,conformance,slow,container,history,figures,bugs,console,prometheus,sessions,migrations,buckets</test.excludedGroups>
     <test.groups />
     <spotless.check.skip>true</spotless.check.skip>
   </properties>
