@@ -1,4 +1,4 @@
-# An application with embedded nodes, as a Deployment. No instance has a volume: the data end with the last one, so take backups.
+# An application with embedded nodes, as a Deployment. No instance has a volume: the data end with the last one, so add the setup of docs/backup.md.
 # Replace the image, the port 8080, the path of its health check, and the variable from which the application takes its URL. Then:
 #   flotilla certs certs app-nodes
 #   kubectl create secret generic app-certs --from-file=certs/app-nodes

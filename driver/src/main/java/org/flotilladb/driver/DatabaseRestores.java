@@ -1,6 +1,5 @@
 package org.flotilladb.driver;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Properties;
 import org.flotilladb.engine.backup.BackupListener;
@@ -49,13 +48,14 @@ public final class DatabaseRestores {
 
     /** Restores a database that does not exist from RESTORE_FROM. Returns a warning if there is no backup, otherwise null. */
     static String fill(JdbcUrl url, KeySpace keySpace, String name) throws SQLException {
-        Path source = StoredBackups.path(url.text(UrlSetting.RESTORE_FROM));
+        String source = url.text(UrlSetting.RESTORE_FROM);
         RestoreTarget target =
                 new RestoreTarget(keySpace, name, ConnectionSecurity.user(url), url.text(UrlSetting.PASSWORD), false);
-        if (StoredBackups.restoreIfMissing(source, target)) {
+        if (StoredBackups.restoreIfMissing(source, url.flag(UrlSetting.RESTORE_REQUIRED), target)) {
             return null;
         }
-        String warning = "The database " + name + " is new and empty, because there is no backup in " + source + ".";
+        String warning = "The database " + name + " is new and empty, because there is no backup in "
+                + StoredBackups.absolute(source) + ".";
         // A connection pool discards the warnings of its connections.
         LoggerFactory.getLogger(DatabaseRestores.class).warn("{}", warning);
         return warning;

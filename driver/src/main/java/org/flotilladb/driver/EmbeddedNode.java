@@ -17,6 +17,11 @@ public interface EmbeddedNode extends AutoCloseable {
      */
     KeySpace connect(long startTimeoutMs, long operationTimeoutMs) throws SQLException;
 
+    /** Keeps all clients from creating a database, and the node from being ready, until this process has {@link #opened} it. */
+    void expectRestore(String database, String source);
+
+    void opened(String database);
+
     /**
      * Returns the reason why the node has stopped because of a failure, or null while it runs. The caller must close a
      * failed node before it starts the node again.

@@ -87,6 +87,10 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             }
         }
         UrlSettings.checkForm(settings, kind.form);
+        if ("TRUE".equals(settings.get(UrlSetting.RESTORE_REQUIRED))
+                && settings.getOrDefault(UrlSetting.RESTORE_FROM, "").isEmpty()) {
+            throw malformed(url, "RESTORE_REQUIRED needs RESTORE_FROM with the place of the backups");
+        }
         return locate(url, kind, location.substring(kind.form.length()), settings);
     }
 

@@ -1,8 +1,10 @@
 package org.flotilladb.driver;
 
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.flotilladb.engine.factory.StoredBackups;
 
 /** The settings of a {@code node:} URL, for the module that starts the node. {@link UrlSetting} defines them. Immutable. */
 public final class NodeConfig {
@@ -27,6 +29,14 @@ public final class NodeConfig {
 
     public String advertise() {
         return given.getOrDefault(UrlSetting.ADVERTISE, listen());
+    }
+
+    /** The database of the URL with its absolute RESTORE_FROM; empty if the URL restores nothing. */
+    public Map<String, String> restores() throws SQLException {
+        String source = text(UrlSetting.RESTORE_FROM);
+        return source.isEmpty() || flag(UrlSetting.IFEXISTS)
+                ? Map.of()
+                : Map.of(text(UrlSetting.DATABASE), StoredBackups.absolute(source));
     }
 
     public String text(UrlSetting setting) {

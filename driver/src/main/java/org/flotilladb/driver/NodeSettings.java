@@ -40,7 +40,7 @@ final class NodeSettings {
     /** Compares two values. The order in a list has no meaning. */
     private static boolean isSame(UrlSetting setting, String current, String given) {
         return switch (setting) {
-            case PEERS, JOIN, DISCOVER, LABEL ->
+            case PEERS, JOIN, DISCOVER, LABEL, BACKUP_PLACES ->
                 new TreeSet<>(Arrays.asList(current.split(","))).equals(new TreeSet<>(Arrays.asList(given.split(","))));
             default -> current.equals(given);
         };

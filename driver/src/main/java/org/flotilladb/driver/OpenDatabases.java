@@ -45,7 +45,8 @@ final class OpenDatabases {
 
     private static final long MAX_CLOSE_MS = 5000;
     private static final Map<String, Open> OPEN = new HashMap<>();
-    private static final ProcessEnd PROCESS_END = new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll);
+    private static final ProcessEnd PROCESS_END =
+            new ProcessEnd(OpenNodes::handOverAll, OpenDatabases::closeAll, OpenNodes::stopAll);
 
     private static boolean ended;
     private static final String LOCK_TIMED_OUT = "HYT00";
@@ -391,6 +392,11 @@ final class OpenDatabases {
             }
             database.keepStatistics();
             open.backups = keySpace.isOfThisProcess() ? StoredBackups.followSchedules(() -> keySpace) : null;
+            if (open.backups != null && keySpace instanceof RegionKeySpace regions) {
+                regions.reportBackupsOf(open.backups::failingCount);
+            } else if (url.kind() == JdbcUrl.Kind.NODE) {
+                OpenNodes.opened(url);
+            }
         } finally {
             if (open.database == null) {
                 keySpace.close();
@@ -411,13 +417,18 @@ final class OpenDatabases {
                         ? provided.keySpace()
                         : EmbeddedNodeLoader.find().openMemory(url.name(), nodes(url), regionSplitBytes(url));
             }
-            case FILE ->
-                EmbeddedNodeLoader.find()
+            case FILE -> {
+                KeySpace opened = EmbeddedNodeLoader.find()
                         .openFile(
                                 url.path(),
                                 url.settings().containsKey(UrlSetting.NODES) ? nodes(url) : 0,
                                 regionSplitBytes(url),
                                 url.flag(UrlSetting.IFEXISTS));
+                if (opened instanceof RegionKeySpace regions) {
+                    regions.setDirectory(url.path().toAbsolutePath().toString());
+                }
+                yield opened;
+            }
             case CLUSTER ->
                 ClusterKeySpaces.connect(
                         url.advertisedHosts(),
@@ -611,7 +622,6 @@ final class OpenDatabases {
                 close(open);
             }
         }
-        OpenNodes.stopAll();
     }
 
     /** Closes the databases and nodes that have no connections, and the others with their last one. */

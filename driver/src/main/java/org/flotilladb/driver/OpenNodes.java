@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.engine.keyspace.KeySpace;
 
@@ -160,6 +161,7 @@ final class OpenNodes {
             NodeSettings.check(running.url, url);
             node = running.node;
         }
+        url.node().restores().forEach(node::expectRestore);
         return node.connect(url.number(UrlSetting.START_TIMEOUT_MS), url.number(UrlSetting.OPERATION_TIMEOUT_MS));
     }
 
@@ -194,12 +196,18 @@ final class OpenNodes {
 
     /** Whether the node of a directory runs and is ready. Does not wait for its start. */
     static boolean isReady(Path directory) {
-        EmbeddedNode node;
+        return nodeOf(directory).map(EmbeddedNode::isReady).orElse(false);
+    }
+
+    /** Called when the database of a URL exists. */
+    static void opened(JdbcUrl url) {
+        nodeOf(url.path()).ifPresent(node -> node.opened(url.name()));
+    }
+
+    private static Optional<EmbeddedNode> nodeOf(Path directory) {
         synchronized (RUNNING) {
-            Running running = RUNNING.get(directory);
-            node = running == null ? null : running.node;
+            return Optional.ofNullable(RUNNING.get(directory)).map(running -> running.node);
         }
-        return node != null && node.isReady();
     }
 
     /** Whether the process may have a running node, which must stop when the process ends. */
@@ -225,8 +233,9 @@ final class OpenNodes {
         }
     }
 
+    /** Does not wait for a node that is still starting. */
     static void stopAll() {
-        all().forEach(OpenNodes::stop);
+        all().stream().filter(running -> running.node != null).forEach(OpenNodes::stop);
     }
 
     /** Stops each node as soon as it is unused, as if a DataSource had used it. */

@@ -6,11 +6,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs one task as a shutdown hook, and another after all shutdown hooks, which may still need their databases.
+ * Runs one task as a shutdown hook, and two others after all shutdown hooks, which may still need their databases.
  *
  * <p>Hooks run at the same time, and no interface tells when they have ended. But the JVM then deletes the files of {@link
  * java.io.File#deleteOnExit}, for which it locks a class. A thread holds this lock until the exiting thread waits for it, and then runs the
- * task. If that does not work, the JVM ends without the task, which loses no committed data. Safe for use by many threads.
+ * task. If that does not work, the JVM ends without the task, and committed data remain in the directories. Safe for use by many threads.
  */
 final class ProcessEnd {
     private static final String LAST_STEP = "java.io.DeleteOnExitHook";
@@ -21,15 +21,20 @@ final class ProcessEnd {
 
     private static final long MAX_LAST_TASK_MS = 10_000;
 
+    /** A little longer than an ephemeral node may take for its last backup. */
+    private static final long MAX_NODES_MS = 320_000;
+
     private final Runnable atBeginning;
     private final Runnable afterHooks;
+    private final Runnable stopNodes;
 
     /** Null while no task is needed, because the hook would prevent the garbage collection of an application's classes. */
     private Thread hook;
 
-    ProcessEnd(Runnable atBeginning, Runnable afterHooks) {
+    ProcessEnd(Runnable atBeginning, Runnable afterHooks, Runnable stopNodes) {
         this.atBeginning = atBeginning;
         this.afterHooks = afterHooks;
+        this.stopNodes = stopNodes;
     }
 
     synchronized void watch() {
@@ -89,6 +94,7 @@ final class ProcessEnd {
                     }
                 }
                 TimeUnit.MILLISECONDS.timedJoin(start(afterHooks), MAX_LAST_TASK_MS);
+                TimeUnit.MILLISECONDS.timedJoin(start(stopNodes), MAX_NODES_MS);
             }
         } catch (ClassNotFoundException | InterruptedException e) {
             // The JVM ends without the task.

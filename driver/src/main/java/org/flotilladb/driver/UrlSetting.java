@@ -24,7 +24,12 @@ public enum UrlSetting {
             Scope.RESTORE,
             Type.TEXT,
             "",
-            "Directory whose newest [backup](backup.md#restore-at-the-start) fills the database if it does not exist yet"),
+            "Directory or `s3://` location whose newest [backup](backup.md#restore-at-the-start) fills the database if it does not exist yet"),
+    RESTORE_REQUIRED(
+            Scope.RESTORE,
+            Type.FLAG,
+            "FALSE",
+            "Fail if RESTORE_FROM has no backup, instead of beginning an empty database"),
     NODES(
             Scope.EMBEDDED,
             Type.NUMBER,
@@ -109,6 +114,11 @@ public enum UrlSetting {
             Type.FLAG,
             "FALSE",
             "The directory does not outlive the process. The node leaves the cluster when it ends, and is replaced when it is killed"),
+    BACKUP_PLACES(
+            Scope.NODE,
+            Type.TEXT,
+            "",
+            "Further [places](backup.md#allowed-places) besides RESTORE_FROM in and below which schedules may write backups, separated by commas"),
     HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers `/live`, `/ready` and `/metrics`, host:port"),
     CONSOLE(Scope.NODE, Type.FLAG, "FALSE", "The node also serves the [console](console.md) at the address of HTTP"),
     REPLACE_LOST(

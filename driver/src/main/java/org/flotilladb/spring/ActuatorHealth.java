@@ -112,6 +112,10 @@ final class ActuatorHealth implements BeanPostProcessor {
         details.put("database", "Flotilla");
         details.put("nodes", found.nodes());
         details.put("missingNodes", found.missing());
+        if (found.failingBackups() > 0) {
+            // The status stays UP: a restart would not help, and would endanger the only copy of the data.
+            details.put("backups", "A schedule has FAILED. FLOTILLA_BACKUP_STATUS() has the cause.");
+        }
         if (!found.serves()) {
             details.put("error", found.problem());
         }

@@ -67,6 +67,9 @@ public final class ClusterVersion {
     /** Ranges of a SERIALIZABLE transaction that were read after its start. */
     public static final int LATER_SNAPSHOTS = 7;
 
+    /** Requests between nodes about the place of backups, and about the last backup. */
+    public static final int NODE_BACKUPS = 7;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 7;
 

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -100,6 +101,14 @@ final class ServerCommand implements Callable<Integer> {
     private boolean ephemeral;
 
     @Option(
+            names = "--backup-places",
+            paramLabel = "PLACE",
+            split = ",",
+            description =
+                    "Directories or s3:// locations in and below which schedules may write backups, also without allow_java.")
+    private List<String> backupPlaces = List.of();
+
+    @Option(
             names = "--max-sessions",
             paramLabel = "N",
             description =
@@ -187,7 +196,7 @@ final class ServerCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Override
-    public Integer call() {
+    public Integer call() throws SQLException {
         if (!listen.isEmpty()) {
             NodeAddresses.check("--listen", listen);
         } else if (discover.isEmpty()) {
@@ -223,6 +232,7 @@ final class ServerCommand implements Callable<Integer> {
                 .withJoin(join)
                 .withDiscovery(discovery())
                 .withEphemeral(ephemeral)
+                .withBackupPlaces(backupPlaces)
                 .withHttp(http == null ? "" : http)
                 .withConsole(console)
                 .withLabels(labels)

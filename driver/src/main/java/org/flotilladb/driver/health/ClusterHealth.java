@@ -8,11 +8,12 @@ import java.util.TreeMap;
  * @param problem why the database serves no statements, and what to do; empty if it serves
  * @param nodes the addresses of all nodes; empty if the connections are closed
  * @param missing those that do not answer, each with the reason
+ * @param failingBackups the number of schedules whose backup or place has failed
  */
-public record ClusterHealth(String problem, List<String> nodes, SortedMap<String, String> missing) {
+public record ClusterHealth(String problem, List<String> nodes, SortedMap<String, String> missing, int failingBackups) {
     /** For a database whose nodes were not asked. */
     public static ClusterHealth without(String problem) {
-        return new ClusterHealth(problem, List.of(), new TreeMap<>());
+        return new ClusterHealth(problem, List.of(), new TreeMap<>(), 0);
     }
 
     public boolean serves() {

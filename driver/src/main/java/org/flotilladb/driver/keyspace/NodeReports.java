@@ -153,7 +153,14 @@ public final class NodeReports {
             }
         });
         String problem = problem(2 * missing.size() < reports.size());
-        return new ClusterHealth(problem == null ? "" : problem, List.copyOf(new TreeSet<>(reports.keySet())), missing);
+        return new ClusterHealth(
+                problem == null ? "" : problem,
+                List.copyOf(new TreeSet<>(reports.keySet())),
+                missing,
+                answers().stream()
+                        .mapToInt(NodeStatusResponse::getFailingBackups)
+                        .max()
+                        .orElse(0));
     }
 
     /** Removes the address from the message of a failure, because the reader already knows it. */

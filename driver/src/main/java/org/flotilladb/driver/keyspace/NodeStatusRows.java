@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.driver.metrics.FlotillaMetric;
+import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.proto.NodeStatusResponse;
 
@@ -16,6 +17,7 @@ public final class NodeStatusRows {
         lines.add(new NodeCounter(node, "pid", Long.toString(status.getPid())));
         lines.add(new NodeCounter(node, "store_id", Long.toHexString(status.getStoreId())));
         addProblems(lines, node, status);
+        status.getBackupPlacesList().forEach(place -> lines.add(new NodeCounter(node, ScheduleHost.PLACE_ROW, place)));
         for (FlotillaMetric metric : FlotillaMetric.ALL) {
             for (FlotillaMetric.MetricSeries series : metric.series()) {
                 long value = series.reader().applyAsLong(status);

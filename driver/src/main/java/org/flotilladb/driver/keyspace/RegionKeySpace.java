@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
@@ -56,6 +57,8 @@ public final class RegionKeySpace implements KeySpace {
     private final Function<AuditRequest, CompletableFuture<?>> audit;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean takesBlocks;
+    private volatile String directory = "";
+    private volatile IntSupplier failingBackups = () -> 0;
 
     /** Null outside of tests. Set before a view is handed out. */
     private CommitInterceptor interceptor;
@@ -166,6 +169,20 @@ public final class RegionKeySpace implements KeySpace {
         takesBlocks = true;
     }
 
+    public void setDirectory(String absolutePath) {
+        directory = absolutePath;
+    }
+
+    @Override
+    public String directory() {
+        return directory;
+    }
+
+    /** For the health of a key space of this process. Nodes report their failing schedules themselves. */
+    public void reportBackupsOf(IntSupplier failingSchedules) {
+        failingBackups = failingSchedules;
+    }
+
     @Override
     public SequenceAllocator sequenceAllocator() {
         return takesBlocks || isOfThisProcess() ? null : new PlacementSequences(client.placement());
@@ -273,7 +290,7 @@ public final class RegionKeySpace implements KeySpace {
         status().stream()
                 .filter(line -> line.name().equals("stopped"))
                 .forEach(line -> missing.put(line.node(), line.value()));
-        return new ClusterHealth("", client.placement().nodes(), missing);
+        return new ClusterHealth("", client.placement().nodes(), missing, failingBackups.getAsInt());
     }
 
     @Override

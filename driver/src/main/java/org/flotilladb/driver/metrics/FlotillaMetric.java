@@ -183,7 +183,11 @@ public record FlotillaMetric(
                     .of("jobs_unfinished"),
             gauge(SURVEY, "backup.age", MS, "Longest time since the last backup of a database with a schedule")
                     .of("backup_age_ms"),
-            gauge(SURVEY, "backups.failed", NONE, "Schedules whose last backup has failed")
+            gauge(
+                            SURVEY,
+                            "backups.failed",
+                            NONE,
+                            "Schedules whose last backup, or the check of whose place, has failed")
                     .of("backups_failed"));
 
     private static FlotillaMetric gauge(MetricScope scope, String name, MetricUnit unit, String help) {

@@ -1,19 +1,20 @@
 package org.flotilladb.engine.backup;
 
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Locale;
 
 /**
  * Describes the file of one backup.
  *
+ * @param lineage the identity of the database, and the backup from which it was restored; empty for earlier formats
  * @param time the moment whose data the backup contains, by the clock of the process that took it
  * @param keys the number of keys that the database had
  * @param changedKeys the number of keys and deletions in this file
  */
 public record BackupInfo(
-        Path file,
+        String file,
         String database,
+        String lineage,
         Instant time,
         boolean isIncremental,
         boolean isEncrypted,

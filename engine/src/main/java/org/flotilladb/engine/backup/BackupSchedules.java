@@ -1,7 +1,29 @@
 package org.flotilladb.engine.backup;
 
+import java.util.List;
+
 /** A thread that takes the scheduled backups of all databases in a key space. Thread-safe. */
 public interface BackupSchedules extends AutoCloseable {
+
+    /** The number of schedules that fail, or 0 if it is not the turn of this process. Never blocks. */
+    int failingCount();
+
+    /** Returns why this process does not see the backup that another one has written at this time, or an empty text. */
+    String checkPlace(long database, long backupMs);
+
+    /** Writes what {@link #takeLast} needs. Returns false if no database has a schedule. */
+    boolean prepareLast();
+
+    /** @param mayPass whether the place has worked before, and has failed in a way that time may mend */
+    record LastFailure(String message, boolean mayPass) {}
+
+    /**
+     * Takes a backup of each database with a schedule, without writing a key. It also works after {@link #close}.
+     *
+     * @param acceptsVanished whether to create a place again that has vanished. That is better than no backup, if no other node sees the place
+     */
+    List<LastFailure> takeLast(boolean acceptsVanished);
+
     /** Ends the thread, and waits a few seconds for a running backup to stop. Another process then takes that backup again. */
     @Override
     void close();

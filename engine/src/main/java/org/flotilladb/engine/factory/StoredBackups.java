@@ -1,14 +1,13 @@
 package org.flotilladb.engine.factory;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Supplier;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.backup.BackupErrors;
 import org.flotilladb.engine.internal.backup.BackupPaths;
@@ -18,25 +17,31 @@ import org.flotilladb.engine.internal.backup.FirstRestore;
 import org.flotilladb.engine.internal.backup.StagedDatabase;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
-import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.internal.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 
 /** Finds, verifies and restores backups, and starts their schedules. The driver, the nodes and the command line call it. Safe for many threads. */
 public final class StoredBackups {
     private StoredBackups() {}
 
     /** Returns the backups of a directory, the oldest first; or the given file. */
-    public static List<Path> list(Path source) throws SQLException {
-        return BackupErrors.converted(source, () -> BackupDirectory.select(source, null));
+    public static List<String> list(String source) throws SQLException {
+        BackupLocation location = BackupPaths.locate(source);
+        return BackupErrors.converted(location, () -> BackupDirectory.select(location, null)).stream()
+                .map(PlacedFile::toString)
+                .toList();
     }
 
-    /** Returns the absolute path for a setting. It may begin with {@code ~/}. */
-    public static Path path(String text) throws SQLException {
-        return BackupPaths.absolute(text);
+    /** Checks the form of a location, and returns it as an absolute one. It may begin with {@code ~/}. */
+    public static String absolute(String location) throws SQLException {
+        return BackupPaths.place(location).toString();
     }
 
     /** Reads only the beginning and the end of a file. */
-    public static BackupInfo describe(Path file) throws SQLException {
-        return BackupErrors.converted(file, () -> BackupFile.read(file).info());
+    public static BackupInfo describe(String file) throws SQLException {
+        return BackupErrors.converted(
+                file, () -> BackupFile.read(BackupPaths.locate(file).file()).info());
     }
 
     /**
@@ -45,9 +50,10 @@ public final class StoredBackups {
      * @param source a file, or a directory whose newest backup is used
      * @param notAfter later backups are ignored; may be null
      */
-    public static VerifiedBackup verify(Path source, Instant notAfter, BackupListener listener) throws SQLException {
-        return BackupErrors.converted(source, () -> {
-            List<Path> files = BackupDirectory.select(source, notAfter);
+    public static VerifiedBackup verify(String source, Instant notAfter, BackupListener listener) throws SQLException {
+        BackupLocation location = BackupPaths.locate(source);
+        return BackupErrors.converted(location, () -> {
+            List<PlacedFile> files = BackupDirectory.select(location, notAfter);
             return BackupRestore.verify(files.get(files.size() - 1), listener);
         });
     }
@@ -55,19 +61,22 @@ public final class StoredBackups {
     /**
      * Restores the newest backup unless the database exists. Waits while another process does so.
      *
-     * @return false if there is neither the database nor a backup
+     * @param isRequired whether to fail if the place is unused
+     * @return false if the database was created empty, because the place is unused
      */
-    public static boolean restoreIfMissing(Path source, RestoreTarget target) throws SQLException {
-        return new FirstRestore(source, target, System::nanoTime).run();
+    public static boolean restoreIfMissing(String source, boolean isRequired, RestoreTarget target)
+            throws SQLException {
+        return new FirstRestore(source, isRequired, target, System::nanoTime).run();
     }
 
-    /**
-     * Starts to take the scheduled backups.
-     *
-     * @param turn returns the same key space whenever this process should take them, and null at other times
-     */
-    public static BackupSchedules followSchedules(Supplier<KeySpace> turn) {
-        return new BackupScheduler(turn, System::currentTimeMillis, System::nanoTime).start();
+    /** The key that a connection inserts to create a database. A restore writes it without an insert. */
+    public static byte[] creationKey(String database) {
+        return CatalogKeys.databaseByName(database);
+    }
+
+    /** Starts to take the scheduled backups. */
+    public static BackupSchedules followSchedules(ScheduleHost host) {
+        return new BackupScheduler(host, System::currentTimeMillis, System::nanoTime).start();
     }
 
     /** Removes the keys of a restore that has not finished. Returns false if there is none. */

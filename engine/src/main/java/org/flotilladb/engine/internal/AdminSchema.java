@@ -58,6 +58,7 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
             new Function("FLOTILLA_SCHEDULE_BACKUP", ScheduleFunctions.class, "schedule"),
             new Function("FLOTILLA_UNSCHEDULE_BACKUP", ScheduleFunctions.class, "unschedule"),
+            new Function("FLOTILLA_TAKE_OVER_BACKUPS", ScheduleFunctions.class, "takeOver"),
             new Function("FLOTILLA_BACKUP_STATUS", ScheduleFunctions.class, "status"),
             new Function("FLOTILLA_DROP_DATABASE", AdminFunctions.class, "dropDatabase"),
             new Function("FLOTILLA_SPLIT_REGION", AdminFunctions.class, "splitRegion"),

@@ -36,6 +36,11 @@ public interface KeySpace extends AutoCloseable {
         return false;
     }
 
+    /** The absolute path of a {@code file:} database; empty for all others. */
+    default String directory() {
+        return "";
+    }
+
     /** Null if each process takes the values of sequences in blocks. */
     default SequenceAllocator sequenceAllocator() {
         return null;

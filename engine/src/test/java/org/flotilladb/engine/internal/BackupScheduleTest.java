@@ -23,10 +23,14 @@ import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.backup.ScheduleHost;
+import org.flotilladb.engine.factory.BackgroundWork;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.engine.internal.backup.BackupScheduler;
 import org.flotilladb.engine.internal.backup.FirstRestore;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.junit.jupiter.api.AfterEach;
@@ -188,7 +192,7 @@ class BackupScheduleTest {
         process().poll();
         run(session, "CALL FLOTILLA_UNSCHEDULE_BACKUP()");
         RestoreTarget other = new RestoreTarget(source.cluster.process(), "other", SqlFixture.USER, "secret", false);
-        assertTrue(StoredBackups.restoreIfMissing(backups, other));
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, other));
         try (SqlDatabase database = SqlDatabases.open(other.keySpace(), "other", Map.of());
                 SqlSession copy = database.connect(SqlFixture.USER, "secret".toCharArray(), Map.of())) {
             check(copy, STATE, "");
@@ -199,27 +203,163 @@ class BackupScheduleTest {
         assertEquals(List.of(1), numbers());
     }
 
+    private static void checkFailure(SqlSession of, String part) throws SQLException {
+        String status = SqlFixture.query(of, "SELECT STATE, MESSAGE FROM FLOTILLA_BACKUP_STATUS()");
+        assertTrue(status.startsWith("FAILED") && status.contains(part), status);
+    }
+
+    private void pollLater(BackupScheduler process) {
+        nowMs.addAndGet(HOUR_MS / 12);
+        process.poll();
+    }
+
+    @Test
+    void placeIsHandedOverOnceByItsCommand() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        SqlSession other = target.session();
+        String backup = "CALL FLOTILLA_BACKUP('" + backups + "', TRUE)";
+        String takeOver = "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')";
+        assertTrue(fails(other, backup).getMessage().contains(takeOver));
+        run(other, takeOver, backup);
+        pollLater(process);
+        checkFailure(session, "has written the newest backup there, 000002");
+        run(session, takeOver);
+        process.poll();
+        check(session, STATE, "DONE");
+        assertEquals("55000", fails(other, backup).getSQLState());
+        assertEquals(List.of(1, 2, 3), numbers());
+    }
+
+    @Test
+    void originalPublishesNothingAfterATakeOverDuringItsBackup() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        duringBackup(() ->
+                assertDoesNotThrow(() -> StoredBackups.restoreIfMissing(backups.toString(), true, newDatabase())));
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        checkFailure(session, "has taken over");
+        assertEquals(List.of(1), numbers());
+    }
+
+    @Test
+    void earlierStateOfTheOwnerHidesNoLaterBackup() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        AutonomousTransactions keys = new AutonomousTransactions(source.cluster.process());
+        byte[] earlier = keys.read(reader -> reader.get(CatalogKeys.identity(1)));
+        run(session, "CALL FLOTILLA_BACKUP('" + backups + "')");
+        keys.run(transaction -> {
+            transaction.put(CatalogKeys.identity(1), earlier);
+            return 0;
+        });
+        pollLater(process);
+        checkFailure(session, "or a later state of it");
+        run(session, "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')");
+        process.poll();
+        check(session, STATE, "DONE");
+    }
+
+    @Test
+    void vanishedPlaceIsReportedAndNotCreatedAgain() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        Path away = Files.move(backups, backups.resolveSibling("away"));
+        pollLater(process);
+        checkFailure(session, "have vanished");
+        assertEquals(1, BackgroundWork.of(source.cluster.process()).failedSchedules());
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        assertFalse(Files.exists(backups));
+        Files.move(away, backups);
+        pollLater(process);
+        check(session, STATE, "DONE");
+        Files.delete(Path.of(StoredBackups.list(backups.toString()).get(1)));
+        pollLater(process);
+        checkFailure(session, "was removed");
+        pollLater(process);
+        assertEquals(List.of(1, 2), numbers());
+    }
+
+    @Test
+    void protectedClusterWritesOnlyToTheAllowedPlaces() throws Exception {
+        source.cluster.protect();
+        assertEquals(
+                "42501", assertThrows(SQLException.class, () -> schedule(2)).getSQLState());
+        List<String> allowed =
+                new ArrayList<>(List.of(backups.resolveSibling("back").toString()));
+        KeySpace keys = source.cluster.process();
+        BackupScheduler process = new BackupScheduler(
+                new ScheduleHost() {
+                    @Override
+                    public KeySpace keySpace() {
+                        return keys;
+                    }
+
+                    @Override
+                    public List<String> allowedPlaces() {
+                        return allowed;
+                    }
+                },
+                nowMs::get,
+                nowNs::get);
+        schedulers.add(process);
+        process.poll();
+        checkFailure(session, "BACKUP_PLACES");
+        allowed.add(backups.getParent().toString());
+        pollLater(process);
+        check(session, STATE, "DONE");
+        assertEquals("", process.checkPlace(1, nowMs.get()));
+        assertTrue(process.checkPlace(1, nowMs.get() + HOUR_MS).contains("same shared directory"));
+    }
+
+    private void checkNoStart(Path from, boolean isRequired, String part) throws SQLException {
+        SQLException e = assertThrows(
+                SQLException.class, () -> StoredBackups.restoreIfMissing(from.toString(), isRequired, newDatabase()));
+        assertTrue(e.getMessage().contains(part), e.getMessage());
+        assertEquals(0, target.cluster.liveKeys());
+    }
+
+    @Test
+    void onlyAnUnusedPlaceBeginsAnEmptyDatabase() throws Exception {
+        checkNoStart(backups, true, "there is no backup");
+        checkNoStart(backups.resolve("shop.backup"), false, "does not exist");
+        process().poll();
+        checkNoStart(backups.getParent(), false, "is not empty (backups)");
+        Files.delete(Path.of(StoredBackups.list(backups.toString()).get(0)));
+        checkNoStart(backups, false, "is not empty (.flotilla-owner)");
+        Files.move(backups.resolve(".flotilla-owner"), backups.resolve("lost+found"));
+        assertFalse(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        check(target.session(), "SHOW TABLES", "");
+    }
+
     @Test
     void wrongSchedulesAreExplained() {
-        for (String arguments :
-                List.of("'d', 'hourly', 1", "'d', '0s', 1", "'d', NULL, 1", "'d', '1h', 0", "'', '1h', 1")) {
+        for (String arguments : List.of(
+                "'d', 'hourly', 1",
+                "'d', '0s', 1",
+                "'d', NULL, 1",
+                "'d', '1h', 0",
+                "'', '1h', 1",
+                "'gs://b/a', '1h', 1",
+                "'s3:/bucket', '1h', 1")) {
             String message = fails(session, "CALL FLOTILLA_SCHEDULE_BACKUP(" + arguments + ")")
                     .getMessage();
-            assertTrue(message.matches("(?s).*(is no interval|must be from 1|is empty).*"), message);
+            assertTrue(message.matches("(?s).*(is no interval|must be from 1|is empty|cannot use).*"), message);
         }
     }
 
     @Test
     void newDatabaseIsFilledOnceAndContinuesTheSchedule() throws Exception {
-        assertFalse(StoredBackups.restoreIfMissing(backups, newDatabase()));
         process().poll();
 
-        assertTrue(StoredBackups.restoreIfMissing(backups, newDatabase()));
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
         SqlSession restored = target.session();
         run(restored, "INSERT INTO T VALUES 2");
-        assertTrue(StoredBackups.restoreIfMissing(backups, newDatabase()));
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
         check(restored, "SELECT SUM(ID) FROM T", "3");
-        check(restored, STATE, "NONE");
+        check(restored, STATE, "DONE");
     }
 
     @Test
@@ -229,23 +369,24 @@ class BackupScheduleTest {
         target.cluster.beforeEachCommit(() -> {
             // The lease, the record of the restore, and then the keys.
             if (commits.incrementAndGet() == 3) {
-                FirstRestore second =
-                        new FirstRestore(backups, newDatabase(), () -> nowNs.addAndGet(JobRegistry.LEASE_NS));
+                FirstRestore second = new FirstRestore(
+                        backups.toString(), false, newDatabase(), () -> nowNs.addAndGet(JobRegistry.LEASE_NS));
                 assertDoesNotThrow(() -> {
                     assertTrue(second.run());
                     run(target.session(), "INSERT INTO T VALUES 2");
                 });
             }
         });
-        assertTrue(new FirstRestore(backups, newDatabase(), () -> 0).run());
+        assertTrue(new FirstRestore(backups.toString(), false, newDatabase(), () -> 0).run());
         check(target.session(), "SELECT SUM(ID) FROM T", "3");
     }
 
     @Test
     void damagedBackupCreatesNoEmptyDatabase() throws Exception {
         process().poll();
-        Files.write(StoredBackups.list(backups).get(0), new byte[] {1});
-        SQLException e = assertThrows(SQLException.class, () -> StoredBackups.restoreIfMissing(backups, newDatabase()));
+        Files.write(Path.of(StoredBackups.list(backups.toString()).get(0)), new byte[] {1});
+        SQLException e = assertThrows(
+                SQLException.class, () -> StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
         assertTrue(e.getMessage().contains("is no backup"), e.getMessage());
     }
 
@@ -262,7 +403,7 @@ class BackupScheduleTest {
                 notes.add(message);
             }
         };
-        StoredBackups.verify(backups, null, listener).restore(newDatabase(), 1, listener);
+        StoredBackups.verify(backups.toString(), null, listener).restore(newDatabase(), 1, listener);
         check(target.session(), STATE, "");
         assertTrue(notes.get(0).contains("has no schedule"), notes.toString());
     }

@@ -97,7 +97,7 @@ class BackupTest {
     }
 
     private void restore(Path from, BackupListener listener) throws SQLException {
-        StoredBackups.verify(from, null, SILENT).restore(main(target, "secret"), 2, listener);
+        StoredBackups.verify(from.toString(), null, SILENT).restore(main(target, "secret"), 2, listener);
     }
 
     private static RestoreTarget main(SqlFixture fixture, String password) {
@@ -303,7 +303,7 @@ class BackupTest {
 
     @Test
     void cancelledBackupLeavesEarlierOnesAndNoFile() throws Exception {
-        Path first = backup().file();
+        Path first = Path.of(backup().file());
         run(session, FILL);
         SqlSession other = source.session();
         assertFails("57014", "cancelled", () -> backup(midway(() -> run(other, "CALL FLOTILLA_CANCEL_JOB(2)"))));
@@ -318,7 +318,7 @@ class BackupTest {
         Files.writeString(folder.resolve("backup-123.partial"), "FLOTILLA");
         assertFails("55000", "no complete backup", () -> restore(folder, SILENT));
 
-        assertEquals(List.of(backup().file()), files());
+        assertEquals(List.of(Path.of(backup().file())), files());
         check(session, "SELECT JOB_ID, STATE FROM FLOTILLA.JOBS", "1,DONE");
     }
 
@@ -326,7 +326,7 @@ class BackupTest {
     void backupIsFullIfThePreviousOneIsDamaged() throws Exception {
         long seed = Long.getLong("flotilla.seed", 20261225L);
         run(session, FILL);
-        Path first = backup().file();
+        Path first = Path.of(backup().file());
         byte[] bytes = Files.readAllBytes(first);
         bytes[200 + new Random(seed).nextInt(bytes.length - 400)] ^= 1;
         Files.write(first, bytes);
@@ -394,7 +394,7 @@ class BackupTest {
         assertFails(
                 "28000",
                 "only its administrator",
-                () -> StoredBackups.verify(folder, null, SILENT).restore(main(target, "wrong"), 1, SILENT));
+                () -> StoredBackups.verify(folder.toString(), null, SILENT).restore(main(target, "wrong"), 1, SILENT));
 
         check(restored(), "SELECT COUNT(*) FROM T", "0");
         assertFails("08003", "has replaced", () -> run(idle, "CREATE TABLE LOST(N INT)"));
@@ -409,7 +409,7 @@ class BackupTest {
         assertFails(
                 "55000",
                 "OTHER is no administrator",
-                () -> StoredBackups.verify(folder, null, SILENT).restore(asOther, 1, SILENT));
+                () -> StoredBackups.verify(folder.toString(), null, SILENT).restore(asOther, 1, SILENT));
     }
 
     private void killRestore() throws SQLException {

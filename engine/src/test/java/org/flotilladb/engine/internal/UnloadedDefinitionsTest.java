@@ -16,7 +16,7 @@ import java.util.List;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreTarget;
-import org.flotilladb.engine.internal.backup.BackupRestore;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -270,7 +270,7 @@ class UnloadedDefinitionsTest {
                 notes.append(message);
             }
         };
-        BackupRestore.verify(file, listener)
+        StoredBackups.verify(file.toString(), null, listener)
                 .restore(new RestoreTarget(fixture.cluster.process(), "copy", "SA", "secret", false), 1, listener);
         return notes.toString();
     }

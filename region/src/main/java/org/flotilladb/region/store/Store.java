@@ -44,6 +44,7 @@ import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.region.store.common.WriteGate;
 import org.flotilladb.region.store.consistency.QuarantinedPeers;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.host.HostedGroups;
@@ -150,7 +151,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         this.syncTimes = new SyncTimes(settings.ownAddress());
         this.loop = new EventLoop(scheduler, settings.callerRuns(), this::round, stop::fail);
         leases = new LeaseClock(clock, settings.groups(), settings.failPoints());
-        resources = new StoreResources(settings, clock, leases, logs, data, counters);
+        resources = new StoreResources(settings, clock, leases, logs, data, counters, new WriteGate());
         known = ClusterRecord.read(data);
         long life = random.fork("life").nextLong();
         cluster = new PlacementConnection(settings, clock, transport, loop, data, this::carryOut, life);
@@ -608,6 +609,19 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 cluster.announceEnd(activity());
             }
         });
+    }
+
+    public boolean isWitness() {
+        return settings.isWitness();
+    }
+
+    public WriteGate gate() {
+        return resources.gate();
+    }
+
+    /** Ends all commits at this Store for good. The {@link #gate} shows when this has taken effect. */
+    public void freeze() {
+        loop.submit(resources.gate()::freeze);
     }
 
     /** How far the hand-over has come that {@link #enter} has started. */

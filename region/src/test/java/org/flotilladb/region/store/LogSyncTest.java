@@ -175,8 +175,8 @@ class LogSyncTest {
         SyncTimes times = new SyncTimes(EmbeddedStore.ADDRESS);
         times.add(lastSyncNs);
         EventLoop loop = new EventLoop(tasks, true, () -> {}, failure -> {});
-        LogSyncer syncer =
-                new LogSyncer(new StoreResources(settings, new SystemClock(), null, disk, null, null), loop, times);
+        LogSyncer syncer = new LogSyncer(
+                new StoreResources(settings, new SystemClock(), null, disk, null, null, null), loop, times);
         loop.submit(() -> {
             syncer.writeDurably(disk.batch(), 1, true, leads);
             syncer.start(false);

@@ -71,6 +71,7 @@ import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
+import org.flotilladb.region.store.common.WriteGate;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.read.LocalReader;
 import org.flotilladb.region.store.read.NewestReader;
@@ -137,7 +138,8 @@ class RegionPeerTest {
             leases,
             context.logs,
             blocks,
-            context.counters);
+            context.counters,
+            new WriteGate());
     private final RegionPeer peer = new RegionPeer(
             REGION,
             1,

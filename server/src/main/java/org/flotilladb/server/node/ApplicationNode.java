@@ -44,7 +44,7 @@ final class ApplicationNode implements EmbeddedNode {
     private final ServerNode node;
     private final InProcessClients clients;
 
-    private ApplicationNode(NodeConfig config) {
+    private ApplicationNode(NodeConfig config) throws SQLException {
         this.config = config;
         String certificates = config.text(UrlSetting.CERTS);
         NodeOptions options = NodeOptions.of(config.directory(), config.listen())
@@ -56,6 +56,8 @@ final class ApplicationNode implements EmbeddedNode {
                         config.number(UrlSetting.EXPECT),
                         config.number(UrlSetting.START_TIMEOUT_MS)))
                 .withEphemeral(config.flag(UrlSetting.EPHEMERAL))
+                .withBackupPlaces(config.list(UrlSetting.BACKUP_PLACES))
+                .withRestores(config.restores())
                 .withHttp(config.text(UrlSetting.HTTP))
                 .withConsole(config.flag(UrlSetting.CONSOLE))
                 .withSessions(
@@ -118,6 +120,16 @@ final class ApplicationNode implements EmbeddedNode {
         TransactionClient client = clients.connect(addresses(), operationTimeoutMs);
         client.named(ClusterKeySpaces.thisProcess());
         return clients.keySpace(client, this::closed);
+    }
+
+    @Override
+    public void expectRestore(String database, String source) {
+        node.backups().expectRestore(database, source);
+    }
+
+    @Override
+    public void opened(String database) {
+        node.backups().opened(database);
     }
 
     private List<String> addresses() {

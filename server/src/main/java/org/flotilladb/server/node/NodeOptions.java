@@ -1,11 +1,14 @@
 package org.flotilladb.server.node;
 
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.server.node.access.NodeSecurity;
@@ -32,6 +35,8 @@ public final class NodeOptions implements Cloneable {
     private String http = "";
     private boolean console;
     private SessionLimits sessions = SessionLimits.DEFAULT;
+    private List<String> backupPlaces = List.of();
+    private Map<String, String> restores = Map.of();
 
     private NodeOptions() {}
 
@@ -194,6 +199,31 @@ public final class NodeOptions implements Cloneable {
 
     public NodeOptions withSessions(SessionLimits value) {
         return with(copy -> copy.sessions = value);
+    }
+
+    /** The absolute locations in and below which schedules may write backups. */
+    public List<String> backupPlaces() {
+        return backupPlaces;
+    }
+
+    /** @throws SQLException if a location is not valid */
+    public NodeOptions withBackupPlaces(List<String> locations) throws SQLException {
+        List<String> absolute = new ArrayList<>();
+        for (String location : locations) {
+            if (!location.isBlank()) {
+                absolute.add(StoredBackups.absolute(location.strip()));
+            }
+        }
+        return with(copy -> copy.backupPlaces = List.copyOf(absolute));
+    }
+
+    /** The sources of the databases that the application will restore if they are missing, by their names. */
+    Map<String, String> restores() {
+        return restores;
+    }
+
+    NodeOptions withRestores(Map<String, String> value) {
+        return with(copy -> copy.restores = Map.copyOf(value));
     }
 
     private NodeOptions with(Consumer<NodeOptions> change) {

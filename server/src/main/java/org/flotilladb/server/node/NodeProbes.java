@@ -114,7 +114,7 @@ final class NodeProbes implements AutoCloseable {
         }
         return node.store.placementSilentMs() > MAX_SILENT_MS
                 ? Optional.of("this node reaches no majority of the nodes")
-                : Optional.empty();
+                : node.store.gate().forbiddenInsert();
     }
 
     private void check(Running node) {

@@ -62,6 +62,7 @@ import org.flotilladb.server.node.access.ClientAuthenticator;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.access.NodesOnlyAuthenticator;
 import org.flotilladb.server.node.access.UserRights;
+import org.flotilladb.server.node.backup.NodeBackups;
 import org.flotilladb.server.node.http.HttpPort;
 import org.flotilladb.server.node.join.ClusterJoin;
 import org.flotilladb.server.node.join.CopyCheck;
@@ -127,6 +128,7 @@ public final class ServerNode implements AutoCloseable {
     private final RemovalMonitor removal;
     private final NodeDeparture departure;
     private final NodeProbes probes;
+    private final NodeBackups backups;
     private final SessionHost sessions;
     private final InquiryRelay inquiries;
 
@@ -270,6 +272,12 @@ public final class ServerNode implements AutoCloseable {
                     own,
                     this::nodes);
             keep(sessions);
+            NodeKeySpace forChecks = new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS);
+            NodeKeySpace forBackups =
+                    new NodeKeySpace(this, own, peers, ClientSettings.of(peers).operationTimeoutMs());
+            backups =
+                    keep(new NodeBackups(store, transport, keep(forBackups), keep(forChecks), options.backupPlaces()));
+            options.restores().forEach(backups::expectRestore);
             keep(NettyServer.bind(threads, address, policy, security.server(authenticator), new Requests(true, null)));
             store.start();
             missing = new MissingNodes(transport, () -> others(own, data));
@@ -291,9 +299,8 @@ public final class ServerNode implements AutoCloseable {
             if (lobby != null) {
                 keep(new DiscoveryMonitor(this::strangers, missing));
             }
-            departure = new NodeDeparture(store, missing, options.ephemeral());
+            departure = new NodeDeparture(store, missing, options.ephemeral(), backups.last());
             probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
-            NodeKeySpace forChecks = keep(new NodeKeySpace(this, own, peers, NodeKeySpace.LOGIN_TIMEOUT_MS));
             MetricSource metrics = new MetricSource(own, this::status, values -> {
                 values.put("disk_available_bytes", disk.usableBytes());
                 values.put("disk_capacity_bytes", disk.capacityBytes());
@@ -302,7 +309,8 @@ public final class ServerNode implements AutoCloseable {
             keep(MetricSources.add(metrics)::run);
             keep(MetricSources.add(MetricSource.PROCESS)::run);
             probes.started(store, departure, forChecks, metrics);
-            keep(new NodeBackups(this, own, peers));
+            // Kept again, so that a running backup can release its job while the node still serves.
+            keep(backups);
             if (console != null) {
                 // Kept again, so that its connections close while the node still serves them.
                 keep(console).nodeStarted(own, sessions.serves());
@@ -564,7 +572,15 @@ public final class ServerNode implements AutoCloseable {
     void leave() {
         handOver();
         sessions.awaitIdle();
+        if (departure.rescues()) {
+            // Their databases write when they close.
+            sessions.close();
+        }
         departure.leave();
+    }
+
+    NodeBackups backups() {
+        return backups;
     }
 
     private boolean isEnding() {
@@ -672,6 +688,7 @@ public final class ServerNode implements AutoCloseable {
                 .ifPresent(end -> status.putCounters(
                         "certificate_validity_seconds",
                         Duration.between(Instant.now(), end).toSeconds()));
+        backups.describe(status);
         return status.addAllOtherNodes(majority.last().asked())
                 .addAllMissingNodes(majority.last().missing())
                 .setWaitsFor(founding.waitsFor())
@@ -739,6 +756,8 @@ public final class ServerNode implements AutoCloseable {
                 forwarder.forward(request, responder);
             } else if (request.getPlacementRequest().hasInquiry()) {
                 inquiries.receive(request.getPlacementRequest().getInquiry(), this, responder);
+            } else if (request.getPlacementRequest().hasNodeBackup()) {
+                backups.receive(request.getPlacementRequest().getNodeBackup(), responder);
             } else if (isOfNetwork && isLongRead(request.getRegionRequest())) {
                 scans.execute(() -> store.onRequest(request, responder));
             } else {

@@ -32,7 +32,10 @@ public final class BackupCommand implements Callable<Integer> {
             description = "A jdbc:flotilla: URL, or HOST:PORT,HOST:PORT of a cluster for its oldest database.")
     private String url;
 
-    @Parameters(index = "1", paramLabel = "TARGET", description = "A directory or a file.")
+    @Parameters(
+            index = "1",
+            paramLabel = "TARGET",
+            description = "A directory or a file, also in a bucket: s3://BUCKET/PREFIX.")
     private String target;
 
     @Option(names = "--full", description = "Store all data, also if the directory has an earlier backup.")

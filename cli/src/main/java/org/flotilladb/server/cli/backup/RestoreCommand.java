@@ -1,6 +1,6 @@
 package org.flotilladb.server.cli.backup;
 
-import java.nio.file.Path;
+import java.io.File;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.DatabaseRestores;
+import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.server.cli.common.CliException;
@@ -35,8 +36,8 @@ public final class RestoreCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "SOURCE",
-            description = "The file of a backup, or a directory for its newest backup.")
-    private Path source;
+            description = "The file of a backup, or a directory or s3://BUCKET/PREFIX for its newest backup.")
+    private String source;
 
     @Parameters(
             index = "1",
@@ -87,7 +88,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (Stream.of(list, verify, discard).filter(Boolean::booleanValue).count() > 1) {
             throw new UsageException("--list, --verify and --discard exclude each other");
         }
-        if (source.toString().startsWith("jdbc:")) {
+        if (source.startsWith("jdbc:")) {
             throw new UsageException("the backup comes first: flotilla restore SOURCE URL");
         }
         if ((list || verify) != (url == null)) {
@@ -108,12 +109,14 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private void list() throws SQLException {
         int damaged = 0;
-        for (Path file : StoredBackups.list(source)) {
+        for (String file : StoredBackups.list(source)) {
+            String name = new File(file).getName();
             try {
+                BackupInfo info = StoredBackups.describe(file);
                 System.out.println(
-                        file.getFileName() + ": " + StoredBackups.describe(file).summary());
+                        name + ": " + info.summary() + (info.lineage().isEmpty() ? "" : "; " + info.lineage()));
             } catch (SQLException e) {
-                System.out.println(file.getFileName() + ": " + ErrorFormatter.of(e));
+                System.out.println(name + ": " + ErrorFormatter.of(e));
                 damaged++;
             }
         }

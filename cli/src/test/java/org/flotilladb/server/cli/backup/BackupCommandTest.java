@@ -151,7 +151,7 @@ class BackupCommandTest {
             prepared.setString(1, backups);
             assertFalse(prepared.execute());
         }
-        assertEquals(3, StoredBackups.list(Path.of(backups)).size());
+        assertEquals(3, StoredBackups.list(backups).size());
     }
 
     @Test

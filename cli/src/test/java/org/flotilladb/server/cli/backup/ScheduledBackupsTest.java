@@ -1,9 +1,12 @@
 package org.flotilladb.server.cli.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,6 +16,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -20,12 +24,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
+import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.server.cli.CapturedMain;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Schedules, RESTORE_FROM and passphrases on real Stores. */
 @Timeout(300)
@@ -94,12 +101,118 @@ class ScheduledBackupsTest {
         }
     }
 
-    private List<Connection> startInstances(String generation, List<String> addresses) throws Exception {
+    @Test
+    @Tag("heavy")
+    void movedDirectoryKeepsItsPlaceAndACopyDoesNot() throws Exception {
+        try (Connection connection = DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve("first"))) {
+            scheduleAndAwait(connection);
+        }
+        Path moved = Files.move(folder.resolve("first"), folder.resolve("moved"));
+        String backups = folder.resolve("backups").toString();
+        assertEquals(
+                0,
+                CapturedMain.run("backup", "jdbc:flotilla:file:" + moved, backups)
+                        .code());
+        try (Stream<Path> files = Files.walk(moved)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, folder.resolve("copy").resolve(moved.relativize(file)));
+            }
+        }
+        try (Connection copy = DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve("copy"))) {
+            awaitFailingHealth(copy, "may not write backups");
+        }
+    }
+
+    private static void awaitFailingHealth(Connection connection, String part) throws SQLException {
+        while (connection.unwrap(HealthCheck.class).check().failingBackups() == 0) {
+            LockSupport.parkNanos(50_000_000L);
+        }
+        String message = value(connection, "SELECT MESSAGE FROM FLOTILLA_BACKUP_STATUS()");
+        assertTrue(message.contains(part), message);
+    }
+
+    @Test
+    @Tag("heavy")
+    void clientCreatesNoDatabaseAfterAFailedRestore() throws Exception {
+        List<String> address = List.of(ReservedPorts.address());
+        assertThrows(ExecutionException.class, () -> startInstances("node", address, ";RESTORE_REQUIRED=TRUE"));
+        String client = "jdbc:flotilla://" + address.get(0) + "/main";
+        String refusal = assertThrows(SQLException.class, () -> DriverManager.getConnection(client))
+                .getMessage();
+        assertTrue(refusal.contains("waits for its restore"), refusal);
+        assertFalse(instances.get(0).isReady());
+        try (Connection original = DriverManager.getConnection("jdbc:flotilla:mem:main")) {
+            value(original, "CREATE TABLE t AS SELECT 7 id");
+            scheduleAndAwait(original);
+        }
+        instances.get(0).getConnection().close();
+        try (Connection connection = DriverManager.getConnection(client)) {
+            assertEquals("7", value(connection, "SELECT id FROM t"));
+            Files.move(folder.resolve("backups"), folder.resolve("away"));
+            awaitFailingHealth(connection, "backups");
+        }
+    }
+
+    /** The client of another service writes until the end, in two Regions. Reading for update makes some of its commits take two phases. */
+    private static int writeUntilRefused(Connection client) {
+        int acknowledged = 0;
+        try (client) {
+            client.setAutoCommit(false);
+            for (; ; acknowledged++) {
+                value(client, "SELECT id FROM t WHERE id = 0" + (acknowledged % 2 == 0 ? " FOR UPDATE" : ""));
+                value(client, "INSERT INTO t VALUES %d, -%<d".formatted(acknowledged + 1));
+                client.commit();
+            }
+        } catch (SQLException e) {
+            return acknowledged;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    @Tag("heavy")
+    void lastBackupHasEachAcknowledgedCommit(int endingAtOnce) throws Exception {
+        List<String> addresses =
+                Stream.generate(ReservedPorts::address).limit(3).toList();
+        for (Connection connection : startInstances("old", addresses, ";EPHEMERAL=TRUE")) {
+            try (connection) {
+                value(connection, "CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY) AS VALUES 0");
+                value(connection, "CALL FLOTILLA_SPLIT('T', 0)");
+                scheduleAndAwait(connection);
+                value(connection, "CREATE TABLE IF NOT EXISTS later AS SELECT 7 id");
+            }
+        }
+        Connection client = DriverManager.getConnection(
+                "jdbc:flotilla://" + String.join(",", addresses) + "/main;OPERATION_TIMEOUT_MS=3000");
+        ExecutorService threads = Executors.newFixedThreadPool(1 + endingAtOnce);
+        Future<Integer> acknowledged = threads.submit(() -> writeUntilRefused(client));
+        List<Callable<Object>> ends = new ArrayList<>();
+        instances.forEach(instance -> ends.add(() -> {
+            instance.close();
+            return instance;
+        }));
+        for (Future<Object> end : threads.invokeAll(ends)) {
+            end.get();
+        }
+        threads.shutdown();
+        try (Connection restored = DriverManager.getConnection(
+                "jdbc:flotilla:file:" + folder.resolve("main") + ";RESTORE_FROM=" + folder.resolve("backups"))) {
+            assertEquals("7", value(restored, "SELECT id FROM later"));
+            assertEquals("0", value(restored, "SELECT SUM(id) FROM t"));
+            assertEquals(
+                    "" + acknowledged.get(),
+                    value(restored, "SELECT COUNT(*) FROM t WHERE id BETWEEN 1 AND " + acknowledged.get()));
+        }
+    }
+
+    private List<Connection> startInstances(String generation, List<String> addresses, String settings)
+            throws Exception {
         List<Callable<Connection>> starts = new ArrayList<>();
         for (String address : addresses) {
             FlotillaDataSource instance = new FlotillaDataSource();
             instance.setUrl("jdbc:flotilla:node:" + folder.resolve(generation + instances.size()) + ";LISTEN=" + address
-                    + ";PEERS=" + String.join(",", addresses) + ";RESTORE_FROM=" + folder.resolve("backups"));
+                    + ";PEERS=" + String.join(",", addresses) + ";RESTORE_FROM=" + folder.resolve("backups")
+                    + settings);
             instances.add(instance);
             starts.add(instance::getConnection);
         }
@@ -120,7 +233,7 @@ class ScheduledBackupsTest {
     void instancesWithoutTheirDirectoriesServeTheLastScheduledBackup() throws Exception {
         List<String> addresses =
                 Stream.generate(ReservedPorts::address).limit(3).toList();
-        List<Connection> old = startInstances("old", addresses);
+        List<Connection> old = startInstances("old", addresses, "");
         value(old.get(0), "CREATE TABLE t (id INT PRIMARY KEY) AS SELECT x FROM SYSTEM_RANGE(1, 5000)");
         scheduleAndAwait(old.get(1));
         DriverManager.getConnection("jdbc:flotilla://" + addresses.get(0) + "/shop")
@@ -133,7 +246,7 @@ class ScheduledBackupsTest {
         }
         close();
 
-        for (Connection connection : startInstances("new", addresses)) {
+        for (Connection connection : startInstances("new", addresses, "")) {
             try (connection) {
                 assertEquals("5000", value(connection, "SELECT COUNT(*) FROM t"));
                 assertEquals("main", value(connection, "SELECT DATABASE_NAME FROM FLOTILLA_BACKUP_STATUS()"));

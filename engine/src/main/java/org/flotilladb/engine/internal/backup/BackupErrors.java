@@ -3,11 +3,13 @@ package org.flotilladb.engine.internal.backup;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
+import java.nio.file.NotDirectoryException;
 import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.backup.s3.BucketException;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
@@ -23,7 +25,7 @@ public final class BackupErrors {
     }
 
     /** @param path the file or directory that messages name; null if the work uses none */
-    public static <T> T converted(Path path, Work<T> work) throws SQLException {
+    public static <T> T converted(Object path, Work<T> work) throws SQLException {
         try {
             return work.run();
         } catch (DamagedBackupException e) {
@@ -53,8 +55,11 @@ public final class BackupErrors {
         if (e instanceof AccessDeniedException denied) {
             return "this process may not access " + denied.getFile() + ". Check its permissions";
         }
-        if (e instanceof FileAlreadyExistsException existing) {
-            return existing.getFile() + " is no directory. Choose another path";
+        if (e instanceof BucketException) {
+            return e.getMessage();
+        }
+        if (e instanceof FileAlreadyExistsException || e instanceof NotDirectoryException) {
+            return ((FileSystemException) e).getFile() + " is no directory. Choose another path";
         }
         return (e.getMessage() == null ? e.toString() : e.getMessage()) + ". Check the path and its disk";
     }

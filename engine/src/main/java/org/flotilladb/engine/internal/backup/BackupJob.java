@@ -1,10 +1,8 @@
 package org.flotilladb.engine.internal.backup;
 
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobKind;
@@ -12,13 +10,17 @@ import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.internal.backup.file.BackupChain;
-import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
 import org.flotilladb.engine.internal.backup.file.BackupWriter;
 import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.backup.file.Lineage;
 import org.flotilladb.engine.internal.backup.file.Passphrase;
 import org.flotilladb.engine.internal.backup.file.PendingBackup;
+import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
 import org.flotilladb.engine.internal.backup.file.Seal;
+import org.flotilladb.engine.internal.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -34,15 +36,8 @@ final class BackupJob {
     private final BackupSource database;
     private final long estimatedKeys;
     private final BackupListener listener;
+    /** Null for a last backup, which cannot write the record of a job. */
     private OwnedJob job;
-
-    /** What a backup may build on. */
-    private enum Kind {
-        INCREMENTAL,
-        FULL,
-        /** A full backup, after which older files of the directory are deleted. */
-        SCHEDULED
-    }
 
     BackupJob(BackupSource database, long estimatedKeys, BackupListener listener) {
         this.database = database;
@@ -50,25 +45,22 @@ final class BackupJob {
         this.listener = listener;
     }
 
-    /** Writes a full backup. The caller ends the job. */
-    BackupInfo runScheduled(OwnedJob owned, Path directory, long timeMs, int threads) throws SQLException {
+    /** Writes a full backup. The caller ends the job, which is null if the key space is frozen. */
+    BackupInfo runScheduled(OwnedJob owned, BackupPlace place, long timeMs, int threads) throws SQLException {
         job = owned;
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
-            return BackupErrors.converted(
-                    directory, () -> write(directory, true, Kind.SCHEDULED, () -> timeMs, workers));
+            return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, () -> timeMs, workers));
         }
     }
 
     BackupInfo run(String user, String target, boolean full, int threads) throws SQLException {
-        Path path = BackupPaths.absolute(target);
-        boolean isDirectory = isDirectory(target, path);
+        BackupLocation path = BackupPaths.locate(target);
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
             String failure = "The backup has ended with an unexpected error.";
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
                     job = takeJob(database.jobs().of(user), "to " + path);
-                    return write(
-                            path, isDirectory, full ? Kind.FULL : Kind.INCREMENTAL, System::currentTimeMillis, workers);
+                    return write(path, full, System::currentTimeMillis, workers);
                 });
                 failure = null;
                 return info;
@@ -82,15 +74,6 @@ final class BackupJob {
                 }
             }
         }
-    }
-
-    private static boolean isDirectory(String target, Path path) {
-        if (Files.exists(path)) {
-            return Files.isDirectory(path);
-        }
-        return target.endsWith("/")
-                || target.endsWith(File.separator)
-                || path.getFileName().toString().lastIndexOf('.') <= 0;
     }
 
     /** The versions that an interrupted backup has read may be gone, so its job starts again at a new timestamp. */
@@ -117,46 +100,53 @@ final class BackupJob {
         }
     }
 
-    private BackupInfo write(Path path, boolean isDirectory, Kind kind, LongSupplier timeMs, WorkerThreads workers)
-            throws IOException {
+    private BackupInfo write(BackupLocation target, boolean full, LongSupplier timeMs, WorkerThreads workers)
+            throws IOException, SQLException {
         Passphrase passphrase = Passphrase.ofProcess();
-        try (PendingBackup pending = new PendingBackup(path, isDirectory)) {
-            Path previous = pending.claim();
-            BackupFile readable = previous == null ? null : BackupDirectory.newestReadable(path);
-            if (readable != null && kind != Kind.FULL) {
-                checkSameDatabase(readable, kind);
+        PlaceOwnership ownership = database.ownership(job == null);
+        PlaceSurvey before = target.isFile() ? null : ownership.require(target.place());
+        Seal seal = passphrase.sealAfter(before == null ? null : before.newest());
+        Lineage lineage = ownership.next();
+        Attempt attempt = parent -> database.transactions().read(reader -> {
+            reader.start();
+            BackupFile.Header header =
+                    BackupFile.Header.after(parent, database.name(), timeMs.getAsLong(), lineage, seal);
+            try (PendingBackup pending = new PendingBackup(target, before, header);
+                    BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, workers)) {
+                copy(new DatabaseSnapshot(reader, database.id()), writer);
+                if (job != null) {
+                    // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
+                    job.save(new byte[0]);
+                }
+                return pending.publish().info();
             }
-            Seal seal = passphrase.sealAfter(readable);
-            WriterFactory writers = parent -> new BackupWriter(
-                    pending.path(), database.name(), timeMs.getAsLong(), parent, passphrase, seal, workers);
-            BackupFile.Header header;
+        });
+        if (!full && before != null && before.last() != null) {
             try {
-                boolean hasParent = kind == Kind.INCREMENTAL && previous != null;
-                header = write(writers, hasParent ? parent(previous, seal != null) : BackupChain.EMPTY);
+                return attempt.writeAfter(parent(before.last(), lineage, seal));
             } catch (DamagedBackupException e) {
                 listener.note(e.getMessage() + " Therefore this backup is a full one.");
-                header = write(writers, BackupChain.EMPTY);
             }
-            // Steps notice a cancellation with a delay. A checkpoint notices it immediately.
-            job.save(new byte[0]);
-            return pending.publish(header).info();
         }
+        return attempt.writeAfter(BackupChain.EMPTY);
     }
 
-    private void checkSameDatabase(BackupFile previous, Kind kind) {
-        String other = previous.header().database();
-        if (!other.equals(database.name())) {
-            throw BackupErrors.refused(
-                    "The directory " + previous.path().getParent() + " has the backups of the database "
-                            + other + ", not of " + database.name() + ": choose another directory"
-                            + (kind == Kind.SCHEDULED ? "." : ", or take a full backup."));
-        }
+    private interface Attempt {
+        BackupInfo writeAfter(BackupChain parent) throws IOException;
     }
 
-    private BackupChain parent(Path previous, boolean encrypts) throws IOException {
+    private BackupChain parent(PlacedFile previous, Lineage lineage, Seal seal) throws IOException {
         BackupChain chain = BackupChain.endingWith(previous);
-        if (encrypts && !chain.newest().info().isEncrypted()) {
-            listener.note("The earlier backups are not encrypted. Therefore this backup is a full one.");
+        BackupFile.Header newest = chain.newest().header();
+        if (newest.lineage().isKnown()
+                && newest.lineage().identity() != lineage.identity()
+                && newest.id() != lineage.originId()) {
+            listener.note("This database has taken the place over. Therefore this backup is a full one.");
+            return BackupChain.EMPTY;
+        }
+        if (seal != null
+                && (newest.seal() == null || !Arrays.equals(newest.seal().salt(), seal.salt()))) {
+            listener.note("The earlier backups are not encrypted with this key. Therefore this backup is a full one.");
             return BackupChain.EMPTY;
         }
         if (chain.files().size() < BackupChain.MAX_FILES) {
@@ -167,27 +157,15 @@ final class BackupJob {
         return BackupChain.EMPTY;
     }
 
-    private interface WriterFactory {
-        BackupWriter open(BackupChain parent) throws IOException;
-    }
-
-    private BackupFile.Header write(WriterFactory writers, BackupChain parent) throws IOException {
-        return database.transactions().read(reader -> {
-            reader.start();
-            try (BackupWriter writer = writers.open(parent)) {
-                copy(new DatabaseSnapshot(reader, database.id()), writer);
-                return writer.header();
-            }
-        });
-    }
-
     private void copy(KeyCursor keys, BackupWriter writer) throws IOException {
         boolean hasKey = keys.next();
         for (boolean isComplete = false; !isComplete; ) {
-            // The estimate may be too low, and a running job must not show 100 %.
-            job.progress(PHASE, writer.keys(), writer.keys() < estimatedKeys ? estimatedKeys : 0);
+            if (job != null) {
+                // The estimate may be too low, and a running job must not show 100 %.
+                job.progress(PHASE, writer.keys(), writer.keys() < estimatedKeys ? estimatedKeys : 0);
+            }
             listener.progress(PHASE, writer.keys(), estimatedKeys, writer.sizeBytes());
-            try (OwnedJob.Step step = job.step()) {
+            try (OwnedJob.Step step = job == null ? null : job.step()) {
                 long endKeys = writer.keys() + STEP_KEYS;
                 long endBytes = writer.sizeBytes() + STEP_BYTES;
                 while (hasKey

@@ -1,7 +1,6 @@
 package org.flotilladb.engine.internal.backup;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Map;
 import org.flotilladb.engine.BatchWriter;
@@ -12,6 +11,10 @@ import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.backup.file.BackupChain;
 import org.flotilladb.engine.internal.backup.file.ChainReader;
 import org.flotilladb.engine.internal.backup.file.Passphrase;
+import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -31,7 +34,7 @@ public final class BackupRestore implements VerifiedBackup {
     }
 
     /** Reads a backup and the earlier backups that it needs. */
-    public static BackupRestore verify(Path file, BackupListener listener) throws IOException {
+    public static BackupRestore verify(PlacedFile file, BackupListener listener) throws IOException {
         BackupChain chain = BackupChain.endingWith(file);
         byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
         Passphrase passphrase = chain.newest().info().isEncrypted() ? Passphrase.ofProcess() : Passphrase.NONE;
@@ -68,17 +71,48 @@ public final class BackupRestore implements VerifiedBackup {
         BackupErrors.converted(chain.newest().path(), () -> {
             checkAdministrator(target);
             StagedDatabase staged = StagedDatabase.begin(target);
+            boolean continuesHere;
             try {
                 load(staged, values, threads, listener);
-                staged.publish();
+                continuesHere = continuesAtSource(values.schedule());
+                staged.publish(
+                        DatabaseIdentity.restoredFrom(chain.newest(), target),
+                        continuesHere ? ScheduleState.NEW.succeeded(info()) : null);
             } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);
                 throw e;
+            }
+            if (continuesHere) {
+                takeOverSource(target, staged.number(), listener);
+            } else if (values.schedule() != null) {
+                listener.note(
+                        "The restored database has the schedule of its original, but does not come from the newest backup in "
+                                + values.schedule().directory()
+                                + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
             }
             return null;
         });
         values.notes().forEach(listener::note);
         catalog.missingClasses().forEach(missing -> listener.note(missing.message()));
+    }
+
+    private boolean continuesAtSource(BackupSchedule schedule) throws IOException, SQLException {
+        PlacedFile source = chain.newest().path();
+        return schedule != null
+                && schedule.place().isSameAs(source.place())
+                && source.equals(PlaceSurvey.of(source.place()).last());
+    }
+
+    /** An original that still runs must stop before its next backup. After a failure, the schedule tries again. */
+    private void takeOverSource(RestoreTarget target, long number, BackupListener listener) {
+        BackupPlace place = chain.newest().path().place();
+        PlaceOwnership ownership =
+                new PlaceOwnership(new AutonomousTransactions(target.keySpace()), number, target.database(), false);
+        try {
+            BackupErrors.converted(place, () -> ownership.require(place));
+        } catch (SQLException e) {
+            listener.note(e.getMessage());
+        }
     }
 
     private void checkAdministrator(RestoreTarget target) {

@@ -1,21 +1,25 @@
 package org.flotilladb.engine.internal.backup;
 
+import java.sql.SQLException;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
 
 /**
  * The setting of a database that asks for backups.
  *
- * @param directory absolute
- * @param keep the number of backups that remain
+ * @param directory absolute, or the location in a bucket
+ * @param keep the number of intervals of which a backup remains
  * @param sinceMs when the database has chosen this directory. Older files may be all that is left of a lost database with the same name
  */
 record BackupSchedule(String directory, long intervalSeconds, int keep, long sinceMs) {
     private static final int FORMAT = 1;
+    /** Earlier releases ignore it. They would take the location for a local path. */
+    private static final int BUCKET_FORMAT = 2;
 
     byte[] toBytes() {
         RowWriter out = new RowWriter();
-        out.number(FORMAT);
+        out.number(BackupPaths.isBucket(directory) ? BUCKET_FORMAT : FORMAT);
         out.text(directory);
         out.number(intervalSeconds);
         out.number(keep);
@@ -26,16 +30,22 @@ record BackupSchedule(String directory, long intervalSeconds, int keep, long sin
     /** Returns null for a missing record, and for one in the format of a newer release. */
     static BackupSchedule of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
-        return in == null || in.number() != FORMAT
+        return in == null || in.number() > BUCKET_FORMAT
                 ? null
                 : new BackupSchedule(in.text(), in.number(), (int) in.number(), in.number());
     }
 
     /** Returns this schedule as the successor of another one, which may be null. */
     BackupSchedule after(BackupSchedule before) {
-        return before != null && before.directory.equals(directory)
-                ? new BackupSchedule(directory, intervalSeconds, keep, before.sinceMs)
-                : this;
+        return before != null && before.directory.equals(directory) ? since(before.sinceMs) : this;
+    }
+
+    BackupSchedule since(long timeMs) {
+        return new BackupSchedule(directory, intervalSeconds, keep, timeMs);
+    }
+
+    BackupPlace place() throws SQLException {
+        return BackupPaths.place(directory);
     }
 
     String describe() {

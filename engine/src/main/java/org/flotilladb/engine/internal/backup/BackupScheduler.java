@@ -1,13 +1,17 @@
 package org.flotilladb.engine.internal.backup;
 
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.backup.ScheduleHost;
+import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -26,7 +30,7 @@ public final class BackupScheduler implements BackupSchedules {
     private static final long POLL_MS = 1000;
     private static final long MAX_JOIN_MS = 1000;
 
-    private final Supplier<KeySpace> turn;
+    private final ScheduleHost host;
     private final LongSupplier nowMs;
     private final LongSupplier nanoTime;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -39,9 +43,8 @@ public final class BackupScheduler implements BackupSchedules {
     private String lastFailure = "";
     private volatile Thread thread;
 
-    /** @param turn returns the same key space whenever this process should take the backups, and null at other times */
-    public BackupScheduler(Supplier<KeySpace> turn, LongSupplier nowMs, LongSupplier nanoTime) {
-        this.turn = turn;
+    public BackupScheduler(ScheduleHost host, LongSupplier nowMs, LongSupplier nanoTime) {
+        this.host = host;
         this.nowMs = nowMs;
         this.nanoTime = nanoTime;
     }
@@ -79,23 +82,27 @@ public final class BackupScheduler implements BackupSchedules {
 
     /** Takes the backups that are due. Tests call it instead of {@link #start}. */
     public void poll() {
-        KeySpace keySpace = turn.get();
-        if (keySpace == null) {
+        if (!host.hasTurn()) {
             return;
         }
+        KeySpace keySpace = host.keySpace();
         long newest = keySpace.catalogEpoch(true);
         if (newest != epoch) {
-            readSchedules(keySpace);
+            schedules = readSchedules(databases);
+            // A registry without jobs has no thread, so it needs no closing.
+            databases.keySet().retainAll(schedules.keySet());
             epoch = newest;
         }
         schedules.forEach((id, schedule) -> {
             if (closed.getCount() > 0) {
-                databases.get(id).backUpIfDue(schedule);
+                databases.get(id).follow(schedule);
             }
         });
     }
 
-    private void readSchedules(KeySpace keySpace) {
+    /** @param known receives the databases with a schedule that it lacks */
+    private Map<Long, BackupSchedule> readSchedules(Map<Long, ScheduledDatabase> known) {
+        KeySpace keySpace = host.keySpace();
         AutonomousTransactions transactions = new AutonomousTransactions(keySpace);
         Map<Long, BackupSchedule> found = new HashMap<>();
         new DatabaseDirectory(keySpace).namesByNumber().forEach((id, name) -> {
@@ -103,16 +110,59 @@ public final class BackupScheduler implements BackupSchedules {
                     BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
             if (schedule != null) {
                 found.put(id, schedule);
-                databases.computeIfAbsent(
+                known.computeIfAbsent(
                         id,
                         absent -> new ScheduledDatabase(
                                 new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)),
+                                host,
                                 nowMs));
             }
         });
-        // A registry without jobs has no thread, so it needs no closing.
-        databases.keySet().retainAll(found.keySet());
-        schedules = found;
+        return found;
+    }
+
+    @Override
+    public int failingCount() {
+        int count = (int)
+                databases.values().stream().filter(ScheduledDatabase::isFailing).count();
+        return count > 0 && host.hasTurn() ? count : 0;
+    }
+
+    @Override
+    public String checkPlace(long database, long backupMs) {
+        BackupSchedule schedule = BackupSchedule.of(new AutonomousTransactions(host.keySpace())
+                .read(reader -> reader.get(CatalogKeys.backupSchedule(database))));
+        try {
+            boolean isFound = schedule == null
+                    || BackupErrors.converted(schedule.directory(), () -> {
+                        AllowedPlaces.check(host.keySpace(), schedule.place(), host::allowedPlaces);
+                        return BackupDirectory.reaches(BackupDirectory.members(schedule.place()), backupMs);
+                    });
+            return isFound
+                    ? ""
+                    : "The last backup is not in " + schedule.directory()
+                            + ": give all nodes the same shared directory, or use a bucket.";
+        } catch (SQLException e) {
+            return e.getMessage();
+        }
+    }
+
+    @Override
+    public boolean prepareLast() {
+        Map<Long, ScheduledDatabase> all = new HashMap<>();
+        readSchedules(all);
+        all.values().forEach(ScheduledDatabase::prepareLast);
+        return !all.isEmpty();
+    }
+
+    @Override
+    public List<LastFailure> takeLast(boolean acceptsVanished) {
+        Map<Long, ScheduledDatabase> all = new HashMap<>();
+        List<LastFailure> failures = new ArrayList<>();
+        readSchedules(all)
+                .forEach((id, schedule) ->
+                        all.get(id).takeLast(schedule, acceptsVanished).ifPresent(failures::add));
+        return failures;
     }
 
     @Override

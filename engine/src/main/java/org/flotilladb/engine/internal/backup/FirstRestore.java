@@ -1,20 +1,24 @@
 package org.flotilladb.engine.internal.backup;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.Lease;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -37,16 +41,23 @@ public final class FirstRestore implements BackupListener {
         OTHER
     }
 
-    private final Path source;
+    private final String source;
+    private final boolean isRequired;
+    private final byte[] record;
     private final RestoreTarget target;
     private final AutonomousTransactions transactions;
     private final LongSupplier nanoTime;
     private final Lease lease;
     private long renewedNs;
 
-    /** @param source a directory, or the file of a backup */
-    public FirstRestore(Path source, RestoreTarget target, LongSupplier nanoTime) {
+    /**
+     * @param source a place, or the file of a backup
+     * @param isRequired whether an unused place is an error
+     */
+    public FirstRestore(String source, boolean isRequired, RestoreTarget target, LongSupplier nanoTime) {
         this.source = source;
+        this.isRequired = isRequired;
+        this.record = CatalogKeys.restore(target.database());
         this.target = target;
         this.transactions = new AutonomousTransactions(target.keySpace());
         this.nanoTime = nanoTime;
@@ -57,7 +68,7 @@ public final class FirstRestore implements BackupListener {
                 nanoTime);
     }
 
-    /** Returns when the database exists. Returns false if it does not, because there is no backup. */
+    /** Returns when the database exists. Returns false if this call has created it empty, because the place is unused. */
     public boolean run() throws SQLException {
         for (int attempt = 1; BackupErrors.converted(source, this::awaitTurn) == Turn.OWN; attempt++) {
             try {
@@ -96,6 +107,9 @@ public final class FirstRestore implements BackupListener {
         StagedDatabase.commit(target, transaction -> {
             boolean exists = transaction.get(CatalogKeys.databaseByName(target.database())) != null;
             turn[0] = exists ? Turn.EXISTS : lease.acquire(transaction) ? Turn.OWN : Turn.OTHER;
+            if (turn[0] == Turn.OWN && transaction.get(record) == null) {
+                transaction.put(record, StoredNumber.toBytes(0));
+            }
             return 0;
         });
         return turn[0];
@@ -104,6 +118,7 @@ public final class FirstRestore implements BackupListener {
     private boolean restoreNewest() throws SQLException {
         BackupRestore backup = BackupErrors.converted(source, this::verifyNewest);
         if (backup == null) {
+            BackupErrors.converted(source, this::createEmpty);
             return false;
         }
         backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, true);
@@ -115,18 +130,59 @@ public final class FirstRestore implements BackupListener {
         return true;
     }
 
-    private BackupRestore verifyNewest() throws IOException {
-        // Unlike exists, notExists is false for a path that this process may not read.
-        if (Files.notExists(source)) {
-            return null;
+    /** Returns null if the database may begin empty. */
+    private BackupRestore verifyNewest() throws IOException, SQLException {
+        BackupLocation location = BackupPaths.locate(source);
+        if (location.isFile()) {
+            try {
+                return BackupRestore.verify(location.file(), this);
+            } catch (NoSuchFileException e) {
+                throw notCreated("the file " + location
+                        + " does not exist. Correct RESTORE_FROM, or end it with / if it names a new directory.");
+            }
         }
-        List<Path> files = Files.isDirectory(source) ? BackupDirectory.members(source) : List.of(source);
-        return files.isEmpty() ? null : BackupRestore.verify(files.get(files.size() - 1), this);
+        List<PlacedFile> files = BackupDirectory.members(location.place());
+        if (!files.isEmpty()) {
+            return BackupRestore.verify(files.get(files.size() - 1), this);
+        }
+        if (!BackupDirectory.isUnused(location.place())) {
+            throw notCreated(location + " has no complete backup with a number, but is not empty ("
+                    + location.place().list().stream().sorted().limit(3).collect(Collectors.joining(", "))
+                    + "). Let RESTORE_FROM name a backup or its directory. For a new database, remove these files.");
+        }
+        if (isRequired) {
+            throw notCreated("there is no backup in " + location
+                    + ". Check RESTORE_FROM and its volume. For a new database, start without RESTORE_REQUIRED.");
+        }
+        return null;
+    }
+
+    private KeySpaceException notCreated(String reason) {
+        return BackupErrors.refused("The database " + target.database() + " cannot be restored: " + reason);
+    }
+
+    /** A connection cannot do this, because the nodes reject its insert of the name. */
+    private long createEmpty() {
+        byte[] name = CatalogKeys.databaseByName(target.database());
+        return StagedDatabase.commit(target, transaction -> {
+            if (transaction.get(name) == null) {
+                if (StoredNumber.of(transaction.get(record)) != 0 || !lease.acquire(transaction)) {
+                    // Another attempt may have found a backup.
+                    throw DatabaseDirectory.unfinishedRestore(target.database());
+                }
+                transaction.put(name, StoredNumber.toBytes(DatabaseDirectory.takeNumberOfEmpty(transaction)));
+                transaction.delete(record);
+            }
+            return 0;
+        });
     }
 
     private void release() {
         try {
             transactions.run(transaction -> {
+                if (lease.acquire(transaction) && StoredNumber.of(transaction.get(record)) == 0) {
+                    transaction.delete(record);
+                }
                 lease.release(transaction);
                 return 0;
             });

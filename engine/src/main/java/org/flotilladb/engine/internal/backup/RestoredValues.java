@@ -15,6 +15,7 @@ final class RestoredValues {
 
     private final boolean keepsSchedule;
     private final List<String> notes = new ArrayList<>();
+    private BackupSchedule schedule;
 
     /** @param keepsSchedule false for a copy, whose backups would displace those of the original */
     RestoredValues(boolean keepsSchedule) {
@@ -28,6 +29,9 @@ final class RestoredValues {
                     + " FLOTILLA_SCHEDULE_BACKUP, unless the original still writes to that directory.");
             return null;
         }
+        if (Arrays.equals(key, SCHEDULE)) {
+            schedule = BackupSchedule.of(value);
+        }
         JobRecord job = PortableKeys.startsWith(key, JOBS) ? JobRecord.of(value) : null;
         if (job == null || job.hasEnded() || !job.is(JobKind.SCHEMA_CHANGE)) {
             return value;
@@ -35,6 +39,11 @@ final class RestoredValues {
         // No client has seen its result. The first process that opens the database removes what it has written.
         notes.add("This schema change was unfinished during the backup, and is undone: " + job.description());
         return job.cancelling().toBytes();
+    }
+
+    /** The schedule that the restored database has, or null. */
+    BackupSchedule schedule() {
+        return schedule;
     }
 
     /** Describes each change. */

@@ -8,10 +8,12 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -33,7 +35,7 @@ public final class ScheduleFunctions {
     public static String schedule(Connection connection, String directory, String interval, Integer keep)
             throws SQLException {
         FlotillaDatabase database = administered(connection);
-        database.guard().checkAllowed("A schedule for backups");
+        BackupPlace place = BackupPaths.place(directory);
         Matcher parts = INTERVAL.matcher(String.valueOf(interval).strip().toLowerCase(Locale.ROOT));
         if (!parts.matches()) {
             throw SqlErrorConverter.invalid(
@@ -44,19 +46,41 @@ public final class ScheduleFunctions {
                     "The number of backups to keep must be from 1 to " + MAX_KEEP + ", it is " + keep + ".");
         }
         BackupSchedule schedule = new BackupSchedule(
-                BackupPaths.absolute(directory).toString(),
+                place.toString(),
                 Long.parseLong(parts.group(1)) * UNIT_SECONDS.get(parts.group(2)),
                 keep,
                 System.currentTimeMillis());
-        store(database, schedule);
+        BackupErrors.converted(place, () -> {
+            AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
+            return null;
+        });
+        store(database, schedule::after);
         return "The database " + database.name() + " is backed up " + schedule.describe() + ".";
     }
 
     /** {@code CALL FLOTILLA_UNSCHEDULE_BACKUP()}. */
     public static String unschedule(Connection connection) throws SQLException {
         FlotillaDatabase database = administered(connection);
-        store(database, null);
+        store(database, before -> null);
         return "The database " + database.name() + " has no schedule for backups. Its backups remain.";
+    }
+
+    /** {@code CALL FLOTILLA_TAKE_OVER_BACKUPS(place)}. */
+    public static String takeOver(Connection connection, String location) throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        BackupPlace place = BackupPaths.place(location);
+        BackupErrors.converted(place, () -> {
+            BackupSource.of(database).ownership(false).grant(place);
+            return null;
+        });
+        // The schedule begins anew, so it deletes no backup of the former owner.
+        store(
+                database,
+                before -> before != null && before.directory().equals(place.toString())
+                        ? before.since(Math.max(System.currentTimeMillis(), before.sinceMs() + 1))
+                        : before);
+        return "The database " + database.name() + " takes over " + place
+                + " with its next backup there. The earlier backups remain.";
     }
 
     private static FlotillaDatabase administered(Connection connection) throws SQLException {
@@ -67,14 +91,14 @@ public final class ScheduleFunctions {
         });
     }
 
-    private static void store(FlotillaDatabase database, BackupSchedule wanted) throws SQLException {
+    /** @param change receives and returns null for no schedule */
+    private static void store(FlotillaDatabase database, UnaryOperator<BackupSchedule> change) throws SQLException {
         byte[] key = CatalogKeys.backupSchedule(database.id());
         BackupErrors.converted(null, () -> {
             database.transactions().run(transaction -> {
                 byte[] before = transaction.get(key);
-                byte[] schedule = wanted == null
-                        ? null
-                        : wanted.after(BackupSchedule.of(before)).toBytes();
+                BackupSchedule wanted = change.apply(BackupSchedule.of(before));
+                byte[] schedule = wanted == null ? null : wanted.toBytes();
                 if (!Arrays.equals(before, schedule)) {
                     // A new schedule begins with a backup, which shows whether it works.
                     transaction.delete(CatalogKeys.backupScheduleState(database.id()));
@@ -129,7 +153,7 @@ public final class ScheduleFunctions {
                 .map(schedule -> {
                     ScheduleState state = ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
                     long sinceMs = state.backupMs() != 0 ? state.backupMs() : schedule.sinceMs();
-                    return new ScheduleAge(Math.max(0, System.currentTimeMillis() - sinceMs), state.failedMs() != 0);
+                    return new ScheduleAge(Math.max(0, System.currentTimeMillis() - sinceMs), state.hasFailed());
                 });
     }
 
@@ -140,9 +164,9 @@ public final class ScheduleFunctions {
             result.addRow(
                     name,
                     schedule.describe(),
-                    state.failedMs() != 0 ? "FAILED" : state.backupMs() == 0 ? "NONE" : "DONE",
+                    state.hasFailed() ? "FAILED" : state.backupMs() == 0 ? "NONE" : "DONE",
                     state.backupMs() == 0 ? null : Math.max(0, System.currentTimeMillis() - state.backupMs()) / 1000,
-                    state.result());
+                    state.message());
         }
     }
 }

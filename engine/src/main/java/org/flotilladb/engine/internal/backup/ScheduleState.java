@@ -11,8 +11,11 @@ import org.flotilladb.engine.internal.codec.RowWriter;
  * @param backupMs the moment of the last complete backup, or 0
  * @param failedMs the end of the last attempt if it has failed, otherwise 0
  * @param result describes the last attempt that has ended
+ * @param problem what the last check has found wrong with the place, or an empty text
  */
-record ScheduleState(long job, long backupMs, long failedMs, String result) {
+record ScheduleState(long job, long backupMs, long failedMs, String result, String problem) {
+    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "");
+
     private static final int FORMAT = 1;
     private static final long MAX_RETRY_MS = 300_000;
 
@@ -25,15 +28,27 @@ record ScheduleState(long job, long backupMs, long failedMs, String result) {
     }
 
     ScheduleState begun(long nextJob) {
-        return new ScheduleState(nextJob, backupMs, failedMs, result);
+        return new ScheduleState(nextJob, backupMs, failedMs, result, problem);
     }
 
     ScheduleState succeeded(BackupInfo info) {
-        return new ScheduleState(job, info.time().toEpochMilli(), 0, info.file() + ": " + info.summary());
+        return new ScheduleState(job, info.time().toEpochMilli(), 0, info.file() + ": " + info.summary(), "");
     }
 
     ScheduleState failed(long nowMs, String message) {
-        return new ScheduleState(job, backupMs, nowMs, message);
+        return new ScheduleState(job, backupMs, nowMs, message, "");
+    }
+
+    ScheduleState checked(String found) {
+        return new ScheduleState(job, backupMs, failedMs, result, found);
+    }
+
+    String message() {
+        return problem.isEmpty() ? result : problem;
+    }
+
+    boolean hasFailed() {
+        return failedMs != 0 || !problem.isEmpty();
     }
 
     byte[] toBytes() {
@@ -43,13 +58,19 @@ record ScheduleState(long job, long backupMs, long failedMs, String result) {
         out.number(backupMs);
         out.number(failedMs);
         out.text(result);
+        out.text(problem);
         return out.toBytes();
     }
 
     static ScheduleState of(byte[] stored) {
         RowReader in = stored == null ? null : new RowReader(stored);
         return in == null || in.number() != FORMAT
-                ? new ScheduleState(0, 0, 0, "")
-                : new ScheduleState(in.number(), in.number(), in.number(), in.text());
+                ? NEW
+                : new ScheduleState(
+                        in.number(),
+                        in.number(),
+                        in.number(),
+                        in.text(),
+                        in.position() < stored.length ? in.text() : "");
     }
 }

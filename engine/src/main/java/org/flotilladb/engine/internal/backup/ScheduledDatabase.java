@@ -1,36 +1,49 @@
 package org.flotilladb.engine.internal.backup;
 
-import java.nio.file.Path;
+import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Instant;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.DatabaseBackups;
+import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.backup.file.BackupRetention;
+import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.guard.FeatureGuard;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.api.ErrorCode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Takes the scheduled backups of one database. One transaction records a job and names it in the state of the schedule. While that job has
- * an owner, no other process begins one. One thread calls {@link #backUpIfDue}; another one may call {@link #close}.
+ * an owner, no other process begins one. One thread calls {@link #follow}; another one may call {@link #close}.
  */
 final class ScheduledDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledDatabase.class);
 
+    private static final long CHECK_DIRECTORY_MS = 5000;
+    /** Providers charge for each request. */
+    private static final long CHECK_BUCKET_MS = 30_000;
+
     private final BackupSource source;
+    private final ScheduleHost host;
     private final LongSupplier nowMs;
     private final byte[] stateKey;
     private volatile boolean closed;
+    private volatile boolean isFailing;
+    private long checkedMs;
 
-    ScheduledDatabase(BackupSource source, LongSupplier nowMs) {
+    ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
+        this.host = host;
         this.source = source;
         this.nowMs = nowMs;
         this.stateKey = CatalogKeys.backupScheduleState(source.id());
@@ -40,18 +53,80 @@ final class ScheduledDatabase {
         return ScheduleState.of(transaction.get(stateKey));
     }
 
-    void backUpIfDue(BackupSchedule schedule) {
+    boolean isFailing() {
+        return isFailing;
+    }
+
+    /** Takes a backup or checks the place, if either is due. */
+    void follow(BackupSchedule schedule) {
         ScheduleState state = source.transactions().read(this::state);
-        if (!state.isDue(schedule, nowMs.getAsLong())) {
+        isFailing = state.hasFailed();
+        long checkEveryMs = BackupPaths.isBucket(schedule.directory()) ? CHECK_BUCKET_MS : CHECK_DIRECTORY_MS;
+        if (state.isDue(schedule, nowMs.getAsLong())) {
+            backUp(schedule, state);
+        } else if (state.failedMs() == 0 && Math.abs(nowMs.getAsLong() - checkedMs) >= checkEveryMs) {
+            recordCheck(state, checkPlace(schedule, state));
+            checkedMs = nowMs.getAsLong();
+        }
+    }
+
+    private ScheduleState checkPlace(BackupSchedule schedule, ScheduleState state) {
+        try {
+            PlaceSurvey survey =
+                    BackupErrors.converted(schedule.directory(), () -> requirePlace(schedule, state, false));
+            return BackupDirectory.reaches(survey.members(), state.backupMs())
+                    ? state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()))
+                    : state.failed(
+                            nowMs.getAsLong(),
+                            "The last backup was removed from " + schedule.directory()
+                                    + ". The next one follows within five minutes.");
+        } catch (SQLException e) {
+            return state.checked(e.getMessage());
+        }
+    }
+
+    private void recordCheck(ScheduleState before, ScheduleState after) {
+        if (after.equals(before) || closed) {
             return;
         }
+        source.transactions().run(transaction -> {
+            if (state(transaction).equals(before)) {
+                transaction.makesRoom();
+                transaction.put(stateKey, after.toBytes());
+            }
+            return 0;
+        });
+        report(after);
+    }
+
+    private void report(ScheduleState state) {
+        isFailing = state.hasFailed();
+        if (isFailing) {
+            LOG.error("The scheduled backup of the database {} has failed: {}", source.name(), state.message());
+        }
+    }
+
+    private PlaceSurvey requirePlace(BackupSchedule schedule, ScheduleState state, boolean isFrozen)
+            throws IOException, SQLException {
+        BackupPlace place = schedule.place();
+        AllowedPlaces.check(host.keySpace(), place, host::allowedPlaces);
+        PlaceSurvey survey = source.ownership(isFrozen).require(place);
+        if (state.backupMs() != 0 && survey.members().isEmpty() && !survey.hasOwnerFile()) {
+            throw BackupErrors.refused("The backups in " + place
+                    + " have vanished, or this node does not share the place with the one that"
+                    + " wrote them. Mount it again. To begin anew there: " + PlaceOwnership.takeOverCall(place));
+        }
+        return survey;
+    }
+
+    private void backUp(BackupSchedule schedule, ScheduleState state) {
         JobRecord last = state.job() == 0 ? null : source.jobs().find(state.job());
         LeasedJob job = last == null || last.hasEnded()
                 ? begin(schedule, state)
                 : source.jobs().tryTakeOver(last.id());
         if (job != null) {
             try (job) {
-                run(schedule, job);
+                run(schedule, state, job);
             }
         }
     }
@@ -73,46 +148,80 @@ final class ScheduledDatabase {
         return job[0] == null ? null : source.jobs().own(job[0]);
     }
 
-    private void run(BackupSchedule schedule, LeasedJob job) {
-        Path directory = Path.of(schedule.directory());
-        BackupInfo info = null;
-        String failure = null;
+    private void run(BackupSchedule schedule, ScheduleState before, LeasedJob job) {
+        ScheduleState after = before.begun(job.id());
         try {
-            // The setting names a path on the machine of a node.
-            new FeatureGuard(source.transactions().keySpace()).checkAllowed("A schedule for backups");
-            info = new BackupJob(source, 0, (phase, doneKeys, totalKeys, doneBytes) -> {})
-                    .runScheduled(job, directory, nowMs.getAsLong(), DatabaseBackups.DEFAULT_THREADS);
-            BackupErrors.converted(
-                    directory,
-                    () -> BackupDirectory.keepNewest(
-                            directory, schedule.keep(), Instant.ofEpochMilli(schedule.sinceMs())));
-            LOG.info("Wrote {}: {}", info.file(), info.summary());
+            after = after.succeeded(write(schedule, before, job));
+            tidy(schedule, false);
+            after = after.checked(host.checkAtOtherNodes(source.id(), after.backupMs()));
         } catch (SQLException | RuntimeException e) {
             if (closed) {
                 // The job has no owner then, so the next process begins again at once.
                 return;
             }
-            failure = e instanceof SQLException ? e.getMessage() : e.toString();
-            LOG.error("The scheduled backup of the database {} has failed: {}", source.name(), failure);
+            after = after.failed(nowMs.getAsLong(), e instanceof SQLException ? e.getMessage() : e.toString());
         }
-        end(job, info, failure);
+        report(after);
+        end(job, after);
+    }
+
+    /** @param job null if the key space is frozen */
+    private BackupInfo write(BackupSchedule schedule, ScheduleState state, LeasedJob job) throws SQLException {
+        BackupPlace place = BackupErrors.converted(
+                        schedule.directory(), () -> requirePlace(schedule, state, job == null))
+                .place();
+        BackupInfo info = new BackupJob(source, 0, (phase, doneKeys, totalKeys, doneBytes) -> {})
+                .runScheduled(job, place, nowMs.getAsLong(), DatabaseBackups.DEFAULT_THREADS);
+        LOG.info("Wrote {}: {}", info.file(), info.summary());
+        return info;
+    }
+
+    /** Marks the place as that of a schedule, and deletes old backups. */
+    private void tidy(BackupSchedule schedule, boolean isFrozen) throws SQLException {
+        BackupErrors.converted(schedule.directory(), () -> {
+            PlaceSurvey survey = source.ownership(isFrozen).require(schedule.place());
+            if (!survey.hasOwnerFile() && survey.newest() != null) {
+                survey.handTo(survey.owner());
+            }
+            new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs())
+                    .deleteOld(survey.place());
+            return null;
+        });
+    }
+
+    void prepareLast() {
+        source.ownership(false).identity();
+    }
+
+    Optional<BackupSchedules.LastFailure> takeLast(BackupSchedule schedule, boolean acceptsVanished) {
+        ScheduleState state = source.transactions().read(this::state);
+        try {
+            write(schedule, acceptsVanished ? ScheduleState.NEW : state, null);
+        } catch (SQLException e) {
+            boolean isRefused = FailureKind.REFUSED.sqlState().equals(e.getSQLState())
+                    || e.getErrorCode() == ErrorCode.ACCESS_DENIED_TO_CLASS_1;
+            return Optional.of(new BackupSchedules.LastFailure(e.getMessage(), state.backupMs() != 0 && !isRefused));
+        }
+        try {
+            tidy(schedule, true);
+        } catch (SQLException e) {
+            LOG.warn("Old backups of the database {} remain: {}", source.name(), e.getMessage());
+        }
+        return Optional.empty();
     }
 
     /** The state and the job change together. Otherwise another process could see an ended job whose backup is still due. */
-    private void end(LeasedJob job, BackupInfo info, String failure) {
+    private void end(LeasedJob job, ScheduleState after) {
         source.transactions().run(transaction -> {
             transaction.makesRoom();
-            ScheduleState state = state(transaction);
-            if (state.job() == job.id()) {
-                state = info == null ? state : state.succeeded(info);
-                transaction.put(
-                        stateKey, (failure == null ? state : state.failed(nowMs.getAsLong(), failure)).toBytes());
+            if (state(transaction).job() == job.id()) {
+                transaction.put(stateKey, after.toBytes());
             }
             try {
-                if (failure == null) {
+                if (after.failedMs() == 0) {
                     job.finish(transaction);
                 } else {
-                    job.fail(transaction, failure, false);
+                    job.fail(transaction, after.result(), false);
                 }
             } catch (KeySpaceException e) {
                 // The record of a cancelled job has ended already.

@@ -12,7 +12,6 @@ import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
-import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.engine.SessionLocal;
@@ -88,11 +87,7 @@ public final class SessionBackups implements DatabaseBackups {
                 LoggerFactory.getLogger(SessionBackups.class).warn(missing.message());
                 listener.note(missing.message());
             }
-            FlotillaDatabase database = mirror.owner();
-            return new BackupJob(
-                    new BackupSource(database.transactions(), database.id(), database.name(), database.jobs()),
-                    estimateKeys(local),
-                    listener);
+            return new BackupJob(BackupSource.of(mirror.owner()), estimateKeys(local), listener);
         } catch (DbException e) {
             throw e.getSQLException();
         }

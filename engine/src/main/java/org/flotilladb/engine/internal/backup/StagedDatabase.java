@@ -76,8 +76,16 @@ public final class StagedDatabase {
         });
     }
 
-    /** Gives the database its name. */
-    void publish() {
+    long number() {
+        return number;
+    }
+
+    /**
+     * Gives the database its name.
+     *
+     * @param state of its schedule, or null
+     */
+    void publish(DatabaseIdentity identity, ScheduleState state) {
         byte[] name = CatalogKeys.databaseByName(target.database());
         commit(target, transaction -> {
             if (StoredNumber.of(transaction.get(name)) != number) {
@@ -87,6 +95,10 @@ public final class StagedDatabase {
                     DatabaseDirectory.remove(transaction, empty);
                 }
                 transaction.changesCatalog();
+                transaction.put(CatalogKeys.identity(number), identity.toBytes());
+                if (state != null) {
+                    transaction.put(CatalogKeys.backupScheduleState(number), state.toBytes());
+                }
                 transaction.put(name, StoredNumber.toBytes(number));
                 transaction.delete(record);
             }
@@ -106,15 +118,18 @@ public final class StagedDatabase {
         }
     }
 
-    /** Returns the number of the dropped database, or 0. */
+    /** Returns 1 if there was a restore, otherwise 0. */
     private static long dropStaged(KeyTransaction transaction, RestoreTarget target) {
         byte[] record = CatalogKeys.restore(target.database());
-        long staged = StoredNumber.of(transaction.get(record));
-        if (staged != 0) {
-            CatalogKeys.all(staged).forEach(prefix -> KeyRangeRemoval.dropRange(transaction, prefix));
-            transaction.delete(record);
+        byte[] stored = transaction.get(record);
+        if (stored == null) {
+            return 0;
         }
-        return staged;
+        if (StoredNumber.of(stored) != 0) {
+            CatalogKeys.all(StoredNumber.of(stored)).forEach(prefix -> KeyRangeRemoval.dropRange(transaction, prefix));
+        }
+        transaction.delete(record);
+        return 1;
     }
 
     /** Returns the number of the empty database with the name of the target, or 0 if there is none. */

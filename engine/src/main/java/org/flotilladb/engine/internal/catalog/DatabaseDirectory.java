@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.codec.KeyBytes;
@@ -13,6 +14,7 @@ import org.flotilladb.engine.internal.codec.TableParameter;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /** Lists and drops the databases of a key space. Safe for many threads. */
@@ -39,6 +41,20 @@ public final class DatabaseDirectory {
             transaction.put(CatalogKeys.enforcesRights(), StoredNumber.toBytes(1));
         }
         return next;
+    }
+
+    /** Returns the number for a database that begins empty. Its mark tells it from those that may have written backups without an identity. */
+    public static long takeNumberOfEmpty(KeyTransaction transaction) {
+        long number = takeNumber(transaction);
+        transaction.put(CatalogKeys.identity(number), new byte[] {0});
+        return number;
+    }
+
+    public static KeySpaceException unfinishedRestore(String name) {
+        return new KeySpaceException(
+                FailureKind.REFUSED,
+                "The restore of the database " + name + " has not finished. If it was interrupted, run"
+                        + " './flotilla restore' again, or remove its data with the option --discard.");
     }
 
     /** The names of all databases, the oldest first. */

@@ -36,7 +36,7 @@ public final class CatalogKeys {
         return new KeyBytes().add(META).add(0).add('n').toBytes();
     }
 
-    /** The key of the number of the database that an unfinished restore writes for this name. */
+    /** The key of the number of the database that an unfinished restore writes for this name; 0 while it reads its backup. */
     public static byte[] restore(String name) {
         return new KeyBytes()
                 .add(META)
@@ -179,6 +179,11 @@ public final class CatalogKeys {
     /** The key of the outcome of the last scheduled backup. It is among the leases, because it does not belong into a backup. */
     public static byte[] backupScheduleState(long database) {
         return meta(database, 'b').add('e').toBytes();
+    }
+
+    /** The key of the identity that backups name. It is among the leases, because a restored database gets another one. */
+    public static byte[] identity(long database) {
+        return meta(database, 'b').add('i').toBytes();
     }
 
     /** The common prefix of the records of all jobs. */

@@ -40,9 +40,13 @@ public final class FeatureGuard {
 
     /** Throws if the key space is protected and does not allow these features. */
     public void checkAllowed(String feature) throws SQLException {
-        if (keySpace.isProtected() && !isAllowed()) {
+        if (!allowsFiles()) {
             throw notAllowed(feature);
         }
+    }
+
+    public boolean allowsFiles() throws SQLException {
+        return !keySpace.isProtected() || isAllowed();
     }
 
     private SQLException notAllowed(String feature) {

@@ -127,15 +127,13 @@ public final class FlotillaDatabase implements SqlDatabase {
             return StoredNumber.of(known);
         }
         if (transaction.get(CatalogKeys.restore(name)) != null) {
-            throw new KeySpaceException(
-                    FailureKind.REFUSED,
-                    "The restore of the database " + name + " has not finished. If it was interrupted, run"
-                            + " './flotilla restore' again, or remove its data with the option --discard.");
+            throw DatabaseDirectory.unfinishedRestore(name);
         }
         if (ifExists) {
             return 0;
         }
-        long next = DatabaseDirectory.takeNumber(transaction);
+        long next = DatabaseDirectory.takeNumberOfEmpty(transaction);
+        // A node that waits for a restore recognizes this insert, and rejects it.
         transaction.insert(key, StoredNumber.toBytes(next));
         return next;
     }

@@ -13,7 +13,8 @@ public record StoreResources(
         LeaseClock leases,
         LogStore logs,
         BlockStore data,
-        StoreCounters counters) {
+        StoreCounters counters,
+        WriteGate gate) {
     public FailPoints failPoints() {
         return settings.failPoints();
     }

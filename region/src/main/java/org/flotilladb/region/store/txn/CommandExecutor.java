@@ -81,6 +81,11 @@ public final class CommandExecutor {
     public void run(PendingCommand command) {
         RegionRequest request = command.request;
         command.exclusive = false;
+        RegionResponse rejection = store.gate().rejection(request);
+        if (rejection != null) {
+            command.answer.accept(rejection);
+            return;
+        }
         if (!request.hasGet() && !request.hasBatchGet() && !request.hasScan()) {
             txn.loadLockCopies();
         }

@@ -1,5 +1,6 @@
 package org.flotilladb.server.node.monitor;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -32,13 +33,29 @@ public final class NodeDeparture {
     /** @param silentMs without a response of the Placement Driver */
     private record Limits(long totalMs, long silentMs) {}
 
+    /** Saves the data of ephemeral nodes that have no successor. */
+    public interface DataRescue {
+        /** Called when the node begins to end. Completes with whether there is a way to save any data. */
+        CompletableFuture<Boolean> prepare();
+
+        /** Called after the last statement of this process. Returns false if it has stopped because it was no longer wanted. */
+        boolean run(BooleanSupplier isWanted, long deadlineNs);
+
+        /** Empty if the data are saved. */
+        Optional<String> failure();
+    }
+
     private final Store store;
+    private final DataRescue rescue;
     private final MissingNodes others;
     private final boolean ephemeral;
     private volatile boolean begun;
     private boolean over;
+    private long deadlineNs;
+    private boolean rescues;
 
-    public NodeDeparture(Store store, MissingNodes others, boolean ephemeral) {
+    public NodeDeparture(Store store, MissingNodes others, boolean ephemeral, DataRescue rescue) {
+        this.rescue = rescue;
         this.store = store;
         this.others = others;
         this.ephemeral = ephemeral;
@@ -46,6 +63,11 @@ public final class NodeDeparture {
 
     public boolean hasBegun() {
         return begun;
+    }
+
+    /** Whether {@link #leave} will end all writes, and save the data. */
+    public synchronized boolean rescues() {
+        return rescues;
     }
 
     /** Returns when the node has nothing that another node could take over, or when the time for this is over. It continues to serve. */
@@ -59,9 +81,22 @@ public final class NodeDeparture {
         try {
             boolean hasCompany = anyAnswers();
             if (isFirst && store.storeId() != 0) {
-                warnOfLoss(hasCompany ? moveVotes() : HandOverState.HAND_OVER_NO_SUCCESSOR);
+                deadlineNs =
+                        System.nanoTime() + TimeUnit.MILLISECONDS.toNanos((ephemeral ? EPHEMERAL : PERMANENT).totalMs);
+                CompletableFuture<Boolean> hasRescue = CompletableFuture.completedFuture(false);
+                if (ephemeral && (hasCompany || await(STEP_MS, () -> store.tryTimestamp() >= 0))) {
+                    // Before the announcement, because the other nodes may stop after it.
+                    hasRescue = rescue.prepare();
+                    await(STEP_MS, hasRescue::isDone);
+                }
+                HandOverState state = hasCompany ? moveVotes() : HandOverState.HAND_OVER_NO_SUCCESSOR;
+                // Without an answer, the attempt is the smaller risk.
+                rescues = state == HandOverState.HAND_OVER_NO_SUCCESSOR && BoundedWait.of(hasRescue, STEP_MS, true);
+                if (!rescues) {
+                    warnOfLoss(state);
+                }
             }
-            if (hasCompany) {
+            if (hasCompany && !rescues) {
                 await(STEP_MS, () -> leadersLeft() == 0);
             }
         } finally {
@@ -74,11 +109,47 @@ public final class NodeDeparture {
     /** Hands over, and has an ephemeral Store removed from the cluster. The node must stop afterwards. */
     public synchronized void leave() {
         handOver();
+        if (rescues && !over) {
+            boolean interrupted = Thread.interrupted();
+            rescueData();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
         over = true;
         if (ephemeral && store.handOverState() == HandOverState.HAND_OVER_DONE) {
             store.enter(StorePhase.PHASE_STOPPING);
             await(2 * STEP_MS, store::hasLeft);
         }
+    }
+
+    /** A node that joins meanwhile gets the data instead, unless it ends too. */
+    private void rescueData() {
+        BooleanSupplier isWanted = () -> mayWait(deadlineNs)
+                && store.placementSilentMs() < EPHEMERAL.silentMs
+                && store.handOverState() == HandOverState.HAND_OVER_NO_SUCCESSOR;
+        HandOverState state;
+        do {
+            state = moveVotes();
+        } while (state != HandOverState.HAND_OVER_DONE
+                && !rescue.run(isWanted, deadlineNs)
+                && mayWait(deadlineNs)
+                && store.placementSilentMs() < EPHEMERAL.silentMs);
+        if (state == HandOverState.HAND_OVER_DONE) {
+            return;
+        }
+        rescue.failure()
+                .ifPresentOrElse(
+                        why -> {
+                            String message =
+                                    "THE DATA END WITH THIS NODE, AND THE LAST BACKUP IS NOT STORED. Keep the directories of the nodes that ended last. "
+                                            + why;
+                            LOG.error("{}", message);
+                            // A shutdown hook may have closed the log.
+                            System.err.println("Flotilla: " + message);
+                        },
+                        () -> LOG.warn(
+                                "The cluster ends with this node. The last backup of each database with a schedule is stored; other databases end here"));
     }
 
     /** True also if a node is only slow: an address that is no longer in use may swallow the request. */
@@ -94,7 +165,7 @@ public final class NodeDeparture {
         store.enter(StorePhase.PHASE_ENDING);
         if (await(ephemeral ? limits.silentMs : STEP_MS, () -> store.handOverState() != HandOverState.HAND_OVER_NONE)) {
             await(
-                    limits.totalMs,
+                    TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime()),
                     () -> store.handOverState() != HandOverState.HAND_OVER_RUNNING
                             || store.placementSilentMs() >= limits.silentMs);
         }
@@ -123,14 +194,18 @@ public final class NodeDeparture {
         return BoundedWait.of(left, STEP_MS, 0);
     }
 
+    private boolean mayWait(long endNs) {
+        return System.nanoTime() - endNs < 0
+                && !Thread.currentThread().isInterrupted()
+                && store.failure() == null
+                && !store.hasLeft();
+    }
+
     /** Returns whether the condition holds. An interrupt, a failure and the removal of the Store end the wait. */
     private boolean await(long limitMs, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMs);
+        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMs);
         while (!condition.getAsBoolean()) {
-            if (System.nanoTime() - deadlineNs >= 0
-                    || Thread.currentThread().isInterrupted()
-                    || store.failure() != null
-                    || store.hasLeft()) {
+            if (!mayWait(endNs)) {
                 return false;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_INTERVAL_MS));

@@ -28,6 +28,7 @@ public final class TransactionRequests {
             "STORE_HEARTBEAT",
             "CHANGE_MEMBERS",
             "LOCK_WAITS",
+            "NODE_BACKUP",
             "SAFE_POINT"));
 
     /** Commands of administrators, and questions that leave nothing unfinished. */

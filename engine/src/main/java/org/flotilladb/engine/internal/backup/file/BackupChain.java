@@ -1,10 +1,10 @@
 package org.flotilladb.engine.internal.backup.file;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 
 /**
  * A backup and the earlier backups that it needs. Immutable.
@@ -20,7 +20,7 @@ public record BackupChain(List<BackupFile> files) {
     public static final BackupChain EMPTY = new BackupChain(List.of());
 
     /** Finds the files, and checks their headers and trailers. */
-    public static BackupChain endingWith(Path path) throws IOException {
+    public static BackupChain endingWith(PlacedFile path) throws IOException {
         BackupFile file = BackupFile.read(path);
         List<BackupFile> files = new ArrayList<>(List.of(file));
         while (file.header().isIncremental()) {
@@ -35,11 +35,12 @@ public record BackupChain(List<BackupFile> files) {
 
     private static BackupFile parent(BackupFile child) throws IOException {
         String name = child.header().parentName();
-        if (!BackupDirectory.isMemberName(name) || !Files.exists(child.path().resolveSibling(name))) {
+        BackupPlace place = child.path().place();
+        if (!BackupDirectory.isMemberName(name) || !place.list().contains(name)) {
             throw new DamagedBackupException(
                     child.path(), "is an incremental backup and needs " + name + ", which is not in its directory");
         }
-        BackupFile parent = BackupFile.read(child.path().resolveSibling(name));
+        BackupFile parent = BackupFile.read(new PlacedFile(place, name));
         if (parent.header().id() != child.header().parentId()
                 || parent.info().isEncrypted() != child.info().isEncrypted()) {
             throw new DamagedBackupException(

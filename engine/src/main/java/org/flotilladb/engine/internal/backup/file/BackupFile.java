@@ -5,27 +5,25 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
 import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 
 /**
  * The header and the trailer of a backup's file. Its blocks are between them. Immutable.
  *
  * @param blocksOffset the position of the first block
  */
-public record BackupFile(Path path, Header header, Trailer trailer, long blocksOffset, long sizeBytes) {
+public record BackupFile(PlacedFile path, Header header, Trailer trailer, long blocksOffset, long sizeBytes) {
     private static final byte[] MAGIC = "FLOTILLA BACKUP\n".getBytes(StandardCharsets.US_ASCII);
-    private static final int FORMAT = 1;
-    /** Only encrypted files have it, so that earlier releases read the others. */
+    private static final int PLAIN_FORMAT = 1;
     private static final int ENCRYPTED_FORMAT = 2;
+    private static final int LINEAGE_FORMAT = 3;
 
     private static final int PREFIX_BYTES = MAGIC.length + 2 * Integer.BYTES;
     private static final int MAX_FIELDS_BYTES = 1 << 18;
@@ -36,12 +34,26 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
      * @param parentName the file of the backup before an incremental one, in the same directory; empty for a full backup
      * @param seal null unless the file is encrypted
      */
-    public record Header(long id, String database, long timeMs, String parentName, long parentId, Seal seal) {
+    public record Header(
+            long id, String database, long timeMs, String parentName, long parentId, Lineage lineage, Seal seal) {
+
+        /** @param parent {@link BackupChain#EMPTY} for a full backup */
+        public static Header after(BackupChain parent, String database, long timeMs, Lineage lineage, Seal seal) {
+            return new Header(
+                    ThreadLocalRandom.current().nextLong(),
+                    database,
+                    timeMs,
+                    parent.isEmpty() ? "" : parent.newest().path().name(),
+                    parent.isEmpty() ? 0 : parent.newest().header().id(),
+                    lineage,
+                    seal);
+        }
 
         public boolean isIncremental() {
             return !parentName.isEmpty();
         }
 
+        /** Also reproduces the earlier formats, because the key of an encrypted file depends on these bytes. */
         byte[] toBytes() throws IOException {
             ByteArrayOutputStream fields = new ByteArrayOutputStream();
             DataOutputStream out = new DataOutputStream(fields);
@@ -50,12 +62,16 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
             out.writeLong(timeMs);
             out.writeUTF(parentName);
             out.writeLong(parentId);
+            if (lineage.isKnown()) {
+                lineage.writeTo(out);
+                out.writeBoolean(seal != null);
+            }
             if (seal != null) {
                 seal.writeTo(out);
             }
             ByteBuffer all = ByteBuffer.allocate(PREFIX_BYTES + fields.size() + Integer.BYTES);
             all.put(MAGIC)
-                    .putInt(seal == null ? FORMAT : ENCRYPTED_FORMAT)
+                    .putInt(lineage.isKnown() ? LINEAGE_FORMAT : seal == null ? PLAIN_FORMAT : ENCRYPTED_FORMAT)
                     .putInt(fields.size())
                     .put(fields.toByteArray());
             return withChecksum(all, 0, 0);
@@ -77,48 +93,42 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
     }
 
     /** Reads and checks the header and the trailer. */
-    public static BackupFile read(Path path) throws IOException {
-        long sizeBytes = Files.size(path);
-        try (RandomAccessFile in = new RandomAccessFile(path.toFile(), "r")) {
-            byte[] headerBytes = readHeader(path, in, sizeBytes);
-            Header header = parseHeader(path, headerBytes);
-            byte[] end = new byte[TRAILER_BYTES];
-            in.seek(sizeBytes - TRAILER_BYTES);
-            in.readFully(end);
-            if (!hasChecksum(end, end.length, header.id(), -1)) {
-                throw new DamagedBackupException(path, "is cut off, or damaged at its end");
-            }
-            ByteBuffer fields = ByteBuffer.wrap(end);
-            Trailer trailer = new Trailer(fields.getLong(), fields.getLong(), fields.getLong(), fields.getInt());
-            return new BackupFile(path, header, trailer, headerBytes.length, sizeBytes);
+    public static BackupFile read(PlacedFile path) throws IOException {
+        long sizeBytes = path.place().sizeBytes(path.name());
+        byte[] headerBytes = readHeader(path, sizeBytes);
+        Header header = parseHeader(path, headerBytes);
+        byte[] end = path.read(sizeBytes - TRAILER_BYTES, TRAILER_BYTES);
+        if (!hasChecksum(end, end.length, header.id(), -1)) {
+            throw new DamagedBackupException(path, "is cut off, or damaged at its end");
         }
+        ByteBuffer fields = ByteBuffer.wrap(end);
+        Trailer trailer = new Trailer(fields.getLong(), fields.getLong(), fields.getLong(), fields.getInt());
+        return new BackupFile(path, header, trailer, headerBytes.length, sizeBytes);
     }
 
-    private static byte[] readHeader(Path path, RandomAccessFile in, long sizeBytes) throws IOException {
-        if (!mayBeBackup(path)) {
+    private static byte[] readHeader(PlacedFile path, long sizeBytes) throws IOException {
+        byte[] prefix = path.read(0, (int) Math.min(sizeBytes, PREFIX_BYTES));
+        if (!hasMagic(prefix)) {
             throw new DamagedBackupException(path, "is no backup of Flotilla, or damaged at its beginning");
         }
         if (sizeBytes < PREFIX_BYTES) {
             throw new DamagedBackupException(path, "is cut off");
         }
-        in.seek(PREFIX_BYTES - Integer.BYTES);
-        int fieldsBytes = in.readInt();
+        int fieldsBytes = ByteBuffer.wrap(prefix).getInt(PREFIX_BYTES - Integer.BYTES);
         int length = PREFIX_BYTES + fieldsBytes + Integer.BYTES;
         if (fieldsBytes < 0 || fieldsBytes > MAX_FIELDS_BYTES || length + TRAILER_BYTES > sizeBytes) {
             throw new DamagedBackupException(path, "is cut off, or damaged at its beginning");
         }
-        byte[] header = new byte[length];
-        in.seek(0);
-        in.readFully(header);
+        byte[] header = path.read(0, length);
         if (!hasChecksum(header, length, 0, 0)) {
             throw new DamagedBackupException(path, "is damaged at its beginning");
         }
         return header;
     }
 
-    private static Header parseHeader(Path path, byte[] bytes) throws IOException {
+    private static Header parseHeader(PlacedFile path, byte[] bytes) throws IOException {
         int format = ByteBuffer.wrap(bytes).getInt(MAGIC.length);
-        if (format != FORMAT && format != ENCRYPTED_FORMAT) {
+        if (format < PLAIN_FORMAT || format > LINEAGE_FORMAT) {
             throw new DamagedBackupException(path, "has format " + format + " and needs a newer version of Flotilla");
         }
         DataInputStream in =
@@ -129,15 +139,18 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
                 in.readLong(),
                 in.readUTF(),
                 in.readLong(),
-                format == FORMAT ? null : Seal.read(in));
+                format == LINEAGE_FORMAT ? Lineage.read(in) : Lineage.UNKNOWN,
+                format == ENCRYPTED_FORMAT || (format == LINEAGE_FORMAT && in.readBoolean()) ? Seal.read(in) : null);
     }
 
     /** Whether a file begins like a backup. This is also true for an empty file. */
-    static boolean mayBeBackup(Path path) throws IOException {
-        try (InputStream in = Files.newInputStream(path)) {
-            byte[] first = in.readNBytes(MAGIC.length);
-            return Arrays.equals(first, Arrays.copyOf(MAGIC, first.length));
-        }
+    static boolean mayBeBackup(PlacedFile path) throws IOException {
+        return hasMagic(path.readAtMost(MAGIC.length));
+    }
+
+    private static boolean hasMagic(byte[] first) {
+        int length = Math.min(first.length, MAGIC.length);
+        return Arrays.equals(first, 0, length, MAGIC, 0, length);
     }
 
     /**
@@ -171,8 +184,9 @@ public record BackupFile(Path path, Header header, Trailer trailer, long blocksO
 
     public BackupInfo info() {
         return new BackupInfo(
-                path,
+                path.toString(),
                 header.database(),
+                header.lineage().describe(),
                 Instant.ofEpochMilli(header.timeMs()),
                 header.isIncremental(),
                 header.seal() != null,

@@ -3,13 +3,8 @@ package org.flotilladb.engine.internal.backup.file;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Writes the file of one backup. It receives all keys of the database, and stores their difference from the parent backup. Used by one
@@ -20,7 +15,6 @@ public final class BackupWriter implements Closeable {
     private static final int DELETIONS_IN_A_CALL = 4096;
 
     private final BackupFile.Header header;
-    private final FileChannel channel;
     private final OutputStream out;
     private final BlockWriter blocks;
     /** Null without encryption. */
@@ -33,37 +27,15 @@ public final class BackupWriter implements Closeable {
     private byte[] lastKey = {};
     private long entries;
 
-    /**
-     * @param file must exist
-     * @param parent {@link BackupChain#EMPTY} for a full backup
-     * @param seal from {@link Passphrase#sealAfter}
-     */
+    /** @param parent the chain that the header names */
     public BackupWriter(
-            Path file,
-            String database,
-            long timeMs,
-            BackupChain parent,
-            Passphrase passphrase,
-            Seal seal,
-            Executor compressors)
+            OutputStream out, BackupFile.Header header, BackupChain parent, Passphrase passphrase, Executor compressors)
             throws IOException {
-        long id = ThreadLocalRandom.current().nextLong();
-        this.header = new BackupFile.Header(
-                id,
-                database,
-                timeMs,
-                parent.isEmpty() ? "" : parent.newest().path().getFileName().toString(),
-                parent.isEmpty() ? 0 : parent.newest().header().id(),
-                seal);
+        this.header = header;
         this.cipher = passphrase.cipher(header);
-        this.channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING);
-        this.out = Channels.newOutputStream(channel);
-        this.blocks = new BlockWriter(out, id, cipher, compressors);
+        this.out = out;
+        this.blocks = new BlockWriter(out, header.id(), cipher, compressors);
         this.parent = new ChainReader(parent, passphrase);
-    }
-
-    public BackupFile.Header header() {
-        return header;
     }
 
     /**
@@ -84,7 +56,7 @@ public final class BackupWriter implements Closeable {
         return true;
     }
 
-    /** Completes the file, which is then durable. Returns false like {@link #tryAdd}. */
+    /** Completes the file. Returns false like {@link #tryAdd}. */
     public boolean tryFinish() throws IOException {
         if (!deleteBelow(null)) {
             return false;
@@ -92,7 +64,6 @@ public final class BackupWriter implements Closeable {
         long blockCount = blocks.finish();
         int checksum = cipher == null ? content.value() : cipher.hide(content.value());
         out.write(new BackupFile.Trailer(content.keys(), entries, blockCount, checksum).toBytes(header.id()));
-        channel.force(true);
         return true;
     }
 
@@ -142,8 +113,6 @@ public final class BackupWriter implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (out) {
-            parent.close();
-        }
+        parent.close();
     }
 }

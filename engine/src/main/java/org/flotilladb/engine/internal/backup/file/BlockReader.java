@@ -1,8 +1,9 @@
 package org.flotilladb.engine.internal.backup.file;
 
 import java.io.Closeable;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.util.zip.DataFormatException;
@@ -11,7 +12,7 @@ import java.util.zip.Inflater;
 /** Reads the bytes that a {@link BlockWriter} has written. It checks each block before it returns a byte of it. Used by one thread. */
 final class BlockReader implements Closeable {
     private final BackupFile file;
-    private final RandomAccessFile in;
+    private final DataInputStream in;
     /** Null without encryption. */
     private final BlockCipher cipher;
 
@@ -24,8 +25,11 @@ final class BlockReader implements Closeable {
     BlockReader(BackupFile file, BlockCipher cipher) throws IOException {
         this.cipher = cipher;
         this.file = file;
-        this.in = new RandomAccessFile(file.path().toFile(), "r");
         this.offset = file.blocksOffset();
+        this.in = new DataInputStream(
+                offset == file.blocksEnd()
+                        ? InputStream.nullInputStream()
+                        : file.path().place().read(file.path().name(), offset, file.blocksEnd() - offset));
     }
 
     boolean hasMore() throws IOException {
@@ -66,7 +70,9 @@ final class BlockReader implements Closeable {
     }
 
     private void readBlock() throws IOException {
-        in.seek(offset);
+        if (offset + Integer.BYTES > file.blocksEnd()) {
+            throw damaged();
+        }
         int count = in.readInt();
         int length = count + 2 * Integer.BYTES;
         if (count < 0 || count > BlockWriter.MAX_STORED_BYTES || offset + length > file.blocksEnd()) {

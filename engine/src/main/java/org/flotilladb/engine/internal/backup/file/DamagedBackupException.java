@@ -1,14 +1,14 @@
 package org.flotilladb.engine.internal.backup.file;
 
 import java.io.IOException;
-import java.nio.file.Path;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 
 /** A backup cannot be used, because its file or a file that it needs is damaged, incomplete or missing. */
 public final class DamagedBackupException extends IOException {
     private static final long serialVersionUID = 1L;
 
     /** @param problem continues a sentence that begins with the name of the file */
-    DamagedBackupException(Path file, String problem) {
+    DamagedBackupException(PlacedFile file, String problem) {
         super("The file " + file + " " + problem + ".");
     }
 }

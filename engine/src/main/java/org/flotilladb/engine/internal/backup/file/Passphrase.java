@@ -60,14 +60,16 @@ public final class Passphrase {
 
     /** A file with a secret often ends with a line break, and keyboards compose accents in different ways. */
     static Passphrase of(byte[] bytes, String decodedByJvm) {
-        String text = new String(bytes, StandardCharsets.UTF_8);
+        String utf8 = new String(bytes, StandardCharsets.UTF_8);
+        // Bytes in the charset of the locale have lost nothing.
+        String text = utf8.contains(REPLACEMENT) ? decodedByJvm : utf8;
         if (text.isBlank()) {
             throw BackupDirectory.refused(
                     VARIABLE + " is empty: set a passphrase, or remove it for backups without encryption.");
         }
         String posix = new String(bytes, StandardCharsets.US_ASCII);
         String latin1 = new String(bytes, StandardCharsets.ISO_8859_1);
-        return new Passphrase(Stream.of(text, decodedByJvm, posix, latin1)
+        return new Passphrase(Stream.of(text, utf8, decodedByJvm, posix, latin1)
                 .map(form -> Normalizer.normalize(form.strip(), Normalizer.Form.NFC))
                 .distinct()
                 .toList());

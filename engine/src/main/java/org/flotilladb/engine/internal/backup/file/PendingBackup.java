@@ -2,92 +2,96 @@ package org.flotilladb.engine.internal.backup.file;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.flotilladb.base.LocalFiles;
+import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
+import java.util.Objects;
+import org.flotilladb.engine.internal.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 
-/**
- * The temporary file of a running backup. It receives its final name when it is complete, so a killed process leaves no file that looks
- * like a backup. Only the owner of the file may read it, because it contains all rows and the hashes of passwords. Used by one thread.
- */
+/** The file of a running backup. It appears under its name when it is complete, unless another backup was faster. Used by one thread. */
 public final class PendingBackup implements Closeable {
-    private static final String SUFFIX = ".partial";
+    /** Earlier releases began the names of all unfinished files in a directory with it. */
+    private static final String FORMER_NAME = "backup";
 
-    private final Path target;
-    private final boolean isDirectory;
-    private final Path directory;
-    private final String prefix;
-    private final Path temporary;
-    private Path previous;
+    private final BackupLocation target;
+    private final PlaceSurvey before;
+    private final PlacedFile path;
+    private final BackupPlace.NewFile file;
 
-    /** @param target absolute */
-    public PendingBackup(Path target, boolean isDirectory) throws IOException {
+    /** @param before the place as it was before the snapshot; null if the target is a file */
+    public PendingBackup(BackupLocation target, PlaceSurvey before, BackupFile.Header header) throws IOException {
         this.target = target;
-        this.isDirectory = isDirectory;
-        this.directory = isDirectory ? target : target.getParent();
-        this.prefix = isDirectory ? "backup-" : target.getFileName() + "-";
-        if (!isDirectory) {
-            checkReplaceable(target);
+        this.before = before;
+        if (target.isFile()) {
+            path = target.file();
+            checkReplaceable(path);
+        } else {
+            path = new PlacedFile(target.place(), BackupDirectory.nameAfter(target.place(), before.last(), header));
         }
-        if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory);
-            LocalFiles.syncParent(directory);
-        }
-        this.temporary = Files.createTempFile(directory, prefix, SUFFIX);
+        this.file = target.place().create(path.name());
     }
 
-    private static void checkReplaceable(Path file) throws IOException {
-        if (BackupDirectory.isMemberName(file.getFileName().toString())) {
-            throw BackupDirectory.refused("Incremental backups may need a file with the name " + file.getFileName()
+    private static void checkReplaceable(PlacedFile file) throws IOException {
+        if (BackupDirectory.isMemberName(file.name())) {
+            throw BackupDirectory.refused("Incremental backups may need a file with the name " + file.name()
                     + ": name its directory, or another file.");
         }
-        if (Files.exists(file) && !(Files.isRegularFile(file) && BackupFile.mayBeBackup(file))) {
-            throw BackupDirectory.refused(
-                    "The file " + file + " exists and is no backup of Flotilla: remove it, or choose another name.");
-        }
-    }
-
-    /**
-     * Removes the files of interrupted backups. A concurrent backup to the same target loses its file too, and fails. So two backups never
-     * receive the same number.
-     *
-     * @return the newest backup of the directory; null if there is none, or if the target is a file
-     */
-    public Path claim() throws IOException {
-        Pattern temporaries = Pattern.compile(Pattern.quote(prefix) + "\\d+" + Pattern.quote(SUFFIX));
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : (Iterable<Path>) files::iterator) {
-                if (temporaries.matcher(file.getFileName().toString()).matches() && !file.equals(temporary)) {
-                    Files.deleteIfExists(file);
-                }
+        try {
+            if (!BackupFile.mayBeBackup(file)) {
+                throw BackupDirectory.refused("The file " + file
+                        + " exists and is no backup of Flotilla: remove it, or choose another name.");
             }
+        } catch (NoSuchFileException e) {
+            // The backup replaces nothing.
         }
-        List<Path> members = isDirectory ? BackupDirectory.members(directory) : List.of();
-        previous = members.isEmpty() ? null : members.get(members.size() - 1);
-        return previous;
     }
 
-    public Path path() {
-        return temporary;
+    /** Removes the files of interrupted backups, and returns the stream for this one. A concurrent backup loses its file too. */
+    public OutputStream begin() throws IOException {
+        file.discardOthers(name -> target.isFile()
+                ? name.equals(path.name())
+                : BackupDirectory.isMemberName(name) || name.equals(FORMER_NAME));
+        return file.content();
     }
 
     /** Gives the complete file its name, which is durable on return. */
-    public BackupFile publish(BackupFile.Header header) throws IOException {
-        if (!Files.exists(temporary)) {
-            throw BackupDirectory.refused(
-                    "Another backup to " + target + " has started meanwhile: run one at a time for each target.");
+    public BackupFile publish() throws IOException {
+        if (before != null) {
+            PlaceSurvey now = PlaceSurvey.of(target.place());
+            if (!Objects.equals(now.last(), before.last())) {
+                throw overtaken();
+            }
+            if (now.owner() != before.owner()) {
+                throw BackupDirectory.refused(
+                        "Another database has taken over " + target + " during this backup: choose another place.");
+            }
         }
-        Path name = isDirectory ? directory.resolve(BackupDirectory.nameAfter(previous, header)) : target;
-        LocalFiles.rename(temporary, name);
-        return BackupFile.read(name);
+        try {
+            file.publish();
+        } catch (NoSuchFileException e) {
+            throw overtaken();
+        }
+        if (before != null && BackupDirectory.members(target.place()).stream().anyMatch(this::isHiddenBy)) {
+            throw overtaken();
+        }
+        return BackupFile.read(path);
+    }
+
+    private boolean isHiddenBy(PlacedFile other) {
+        return BackupDirectory.number(other) == BackupDirectory.number(path)
+                && other.name().compareTo(path.name()) > 0;
+    }
+
+    private KeySpaceException overtaken() {
+        return BackupDirectory.refused(
+                "Another backup to " + target + " has started meanwhile: run one at a time for each target.");
     }
 
     /** Removes the file unless it was published. */
     @Override
     public void close() throws IOException {
-        Files.deleteIfExists(temporary);
+        file.close();
     }
 }

@@ -20,6 +20,10 @@ public interface BackupPlace {
     /** Whether the other place is this one, or lies below it. */
     boolean contains(BackupPlace other) throws IOException;
 
+    default boolean isSameAs(BackupPlace other) throws IOException {
+        return contains(other) && other.contains(this);
+    }
+
     /** The names of files and of subdirectories, in any order. Empty only if the place certainly has none, or is a missing directory. */
     List<String> list() throws IOException;
 

@@ -23,6 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.flotilladb.engine.internal.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.backup.place.DirectoryPlace;
+import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,33 +56,38 @@ class BackupFilesTest {
     /** Each backup is a minute after the previous one. */
     private Path backup() throws IOException {
         timeMs += 60_000;
-        try (PendingBackup pending = new PendingBackup(folder, true)) {
-            Path previous = pending.claim();
-            BackupChain parent = previous == null ? BackupChain.EMPTY : BackupChain.endingWith(previous);
-            try (BackupWriter writer = new BackupWriter(
-                    pending.path(),
-                    "main",
-                    timeMs,
-                    parent,
-                    passphrase,
-                    passphrase.sealAfter(BackupDirectory.newestReadable(folder)),
-                    Runnable::run)) {
-                for (Map.Entry<String, byte[]> each : keys.entrySet()) {
-                    while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
-                        // More deletions follow.
-                    }
-                }
-                while (!writer.tryFinish()) {
+        PlaceSurvey before = PlaceSurvey.of(place().place());
+        BackupChain parent = before.last() == null ? BackupChain.EMPTY : BackupChain.endingWith(before.last());
+        BackupFile.Header header = header(parent, passphrase.sealAfter(before.newest()));
+        try (PendingBackup pending = new PendingBackup(place(), before, header);
+                BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, Runnable::run)) {
+            for (Map.Entry<String, byte[]> each : keys.entrySet()) {
+                while (!writer.tryAdd(each.getKey().getBytes(StandardCharsets.UTF_8), each.getValue())) {
                     // More deletions follow.
                 }
-                return pending.publish(writer.header()).path();
             }
+            while (!writer.tryFinish()) {
+                // More deletions follow.
+            }
+            return folder.resolve(pending.publish().path().name());
         }
+    }
+
+    private BackupFile.Header header(BackupChain parent, Seal seal) {
+        return BackupFile.Header.after(parent, "main", timeMs, new Lineage(7, 1, "", 0), seal);
+    }
+
+    private BackupLocation place() {
+        return BackupLocation.of(new DirectoryPlace(folder));
+    }
+
+    private PlacedFile placed(Path file) {
+        return new PlacedFile(place().place(), file.getFileName().toString());
     }
 
     private TreeMap<String, byte[]> read(Path file) throws IOException {
         TreeMap<String, byte[]> found = new TreeMap<>();
-        try (ChainReader reader = new ChainReader(BackupChain.endingWith(file), passphrase)) {
+        try (ChainReader reader = new ChainReader(BackupChain.endingWith(placed(file)), passphrase)) {
             while (reader.next()) {
                 found.put(new String(reader.key(), StandardCharsets.UTF_8), reader.value());
             }
@@ -120,7 +129,7 @@ class BackupFilesTest {
         passphrase = Passphrase.of("secret");
         put(600, 2000);
         Path path = backup();
-        BackupFile file = BackupFile.read(path);
+        BackupFile file = BackupFile.read(placed(path));
         byte[] bytes = Files.readAllBytes(path);
         int start = (int) file.blocksOffset();
         int blockBytes = ByteBuffer.wrap(bytes).getInt(start) + 2 * Integer.BYTES;
@@ -145,8 +154,9 @@ class BackupFilesTest {
     @Test
     void backupBeginsInNewDirectoryOnWindows() throws IOException {
         try (FileSystem windows = Jimfs.newFileSystem(Configuration.windows());
-                PendingBackup pending = new PendingBackup(windows.getPath("C:\\backups"), true)) {
-            assertTrue(Files.exists(pending.path()));
+                BackupPlace.NewFile file = new DirectoryPlace(windows.getPath("C:\\backups")).create("a")) {
+            file.publish();
+            assertTrue(Files.exists(windows.getPath("C:\\backups\\a")));
         }
     }
 
@@ -207,7 +217,7 @@ class BackupFilesTest {
         Path full = backup();
         keys.clear();
         Path incremental = backup();
-        assertTrue(BackupFile.read(full).trailer().blocks() > 1, WITH_SEED);
+        assertTrue(BackupFile.read(placed(full)).trailer().blocks() > 1, WITH_SEED);
         byte[] intact = Files.readAllBytes(full);
         for (int i = 0; i < 20; i++) {
             assertDamageIsRejected(full, intact, random.nextInt(intact.length), incremental);
@@ -231,21 +241,20 @@ class BackupFilesTest {
 
     @Test
     void timeSelectsTheBackupsUpToIt() throws IOException {
-        List<Path> files = List.of(backup(), backup(), backup());
-        assertEquals(files, BackupDirectory.select(folder, null));
-        assertEquals(files.subList(0, 2), BackupDirectory.select(folder, Instant.ofEpochSecond(120)));
-        assertEquals(files.subList(0, 1), BackupDirectory.select(folder, Instant.ofEpochSecond(119)));
-        assertThrows(KeySpaceException.class, () -> BackupDirectory.select(folder, Instant.ofEpochSecond(59)));
+        List<PlacedFile> files = List.of(placed(backup()), placed(backup()), placed(backup()));
+        assertEquals(files, BackupDirectory.select(place(), null));
+        assertEquals(files.subList(0, 2), BackupDirectory.select(place(), Instant.ofEpochSecond(120)));
+        assertEquals(files.subList(0, 1), BackupDirectory.select(place(), Instant.ofEpochSecond(119)));
+        assertThrows(KeySpaceException.class, () -> BackupDirectory.select(place(), Instant.ofEpochSecond(59)));
     }
 
     @Test
     void concurrentBackupLosesItsFile() throws IOException {
-        try (PendingBackup first = new PendingBackup(folder, true)) {
-            first.claim();
-            Path second = backup();
-            assertFalse(Files.exists(first.path()));
-            BackupFile.Header header = BackupFile.read(second).header();
-            assertThrows(KeySpaceException.class, () -> first.publish(header));
+        try (PendingBackup first =
+                new PendingBackup(place(), PlaceSurvey.of(place().place()), header(BackupChain.EMPTY, null))) {
+            first.begin();
+            assertEquals(List.of(placed(backup()).name()), place().place().list());
+            assertThrows(KeySpaceException.class, first::publish);
         }
     }
 }
