@@ -170,6 +170,11 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("LABEL", labels);
     }
 
+    /** Sets where the node of a {@code node:} URL lets schedules write backups: directories or buckets, separated by commas. */
+    public void setBackupPlaces(String places) {
+        set("BACKUP_PLACES", places);
+    }
+
     /** Sets the time that a connection with a {@code node:} URL waits for the cluster. */
     public void setStartTimeoutMs(long timeoutMs) {
         set("START_TIMEOUT_MS", Long.toString(timeoutMs));

@@ -75,7 +75,15 @@ class ModuleDependencyTest {
         List<String> allowed = new ArrayList<>(module.packages());
         allowed.addAll(module.mayUse());
         // Arrays of primitives have no package.
-        allowed.addAll(List.of("java..", "javax..", "jdk.net..", "jdk.jfr", "org.jspecify.annotations", ""));
+        allowed.addAll(List.of(
+                "java..",
+                "javax..",
+                "jdk.net..",
+                "jdk.jfr",
+                "org.w3c.dom",
+                "org.xml.sax..",
+                "org.jspecify.annotations",
+                ""));
         classes()
                 .that(in(module.packages()))
                 .should()
