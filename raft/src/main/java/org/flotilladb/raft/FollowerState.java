@@ -52,8 +52,16 @@ final class FollowerState {
                             : m.entries().subList(conflict, m.entries().size()));
         }
         long last = m.index() + m.entries().size();
+        // The leader has waited for the acknowledgment of a lease holder before it committed. A repeated message gets a
+        // response.
+        boolean isCommitNotice = m.entries().isEmpty()
+                && Math.min(m.commit(), last) > log.committed()
+                && !node.config.eagerCommit
+                && node.followerLease.untilNs() > node.nowNs;
         log.commitTo(Math.min(m.commit(), last));
-        respond(m, appendResponse(m).log(0, last));
+        if (!isCommitNotice) {
+            respond(m, appendResponse(m).log(0, last));
+        }
     }
 
     /**

@@ -25,6 +25,21 @@ class ReplicaLeaseTest {
     }
 
     @Test
+    void holderDoesNotAcknowledgeANoticeOfTheCommit() throws Exception {
+        RaftTestGroup group = ledByPeer1(
+                ConfState.ofVoters(1L, 2L, 3L),
+                3,
+                builder -> builder.eagerCommit(false).batchedAppends(true));
+        group.node(3).wantReplicaLease(true);
+        group.ticks(4);
+        List<MessageType> ofHolder = new ArrayList<>();
+        group.filter(message -> (message.from() != 3 && message.to() != 3) || ofHolder.add(message.type()));
+        group.node(1).propose(new byte[1]);
+        group.settle();
+        assertEquals(List.of(MessageType.APP, MessageType.APP_RESP, MessageType.APP), ofHolder);
+    }
+
+    @Test
     void firstLeaseArrivesWithoutATick() {
         RaftTestGroup group = withHolder();
         group.node(2).requestReplicaLease(group.nowNs);
