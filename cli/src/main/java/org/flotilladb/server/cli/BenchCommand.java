@@ -117,6 +117,11 @@ final class BenchCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
+    @Option(
+            names = "--prepare-once",
+            description = "Keep each prepared statement, instead of preparing it for each use.")
+    private boolean preparesOnce;
+
     @Option(names = "--startup", description = "Measure the start: fresh JVM to first answer, then further databases.")
     private boolean startUp;
 
@@ -167,7 +172,19 @@ final class BenchCommand implements Callable<Integer> {
         require(seconds > 0 && warmUpSeconds >= 0, "--seconds wants more than 0, --warmup at least 0");
         require(clients.stream().allMatch(n -> n >= 1 && n <= 10_000), "--clients wants numbers from 1 to 10000");
         BenchmarkRunner.Options options = new BenchmarkRunner.Options(
-                url, workloads, clients, rows, branches, regions, leader, warmUpSeconds, seconds, seed, pids, json);
+                url,
+                workloads,
+                clients,
+                rows,
+                branches,
+                regions,
+                leader,
+                warmUpSeconds,
+                seconds,
+                seed,
+                pids,
+                json,
+                preparesOnce);
         if (against == null) {
             new BenchmarkRunner(options, () -> connections.open(url)).run(System.out, System.err);
         } else {

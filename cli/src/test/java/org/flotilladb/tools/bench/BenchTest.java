@@ -56,7 +56,9 @@ class BenchTest {
                 Statement statement = db.createStatement()) {
             BenchmarkSchema.load(db, EnumSet.of(BenchmarkWorkload.TPCC), 100, 2, 1);
             BenchmarkWorkload.Client client = BenchmarkWorkload.TPCC.client(
-                    db, new BenchmarkWorkload.Size(100, 2, new AtomicLong()), new SplittableRandom(1));
+                    new BenchConnection(db, false),
+                    new BenchmarkWorkload.Size(100, 2, new AtomicLong(), false),
+                    new SplittableRandom(1));
             for (int i = 0; i < 150; i++) {
                 client.run();
             }
@@ -114,7 +116,7 @@ class BenchTest {
     void clientErrorEndsRun() throws Exception {
         try (Connection keeper = DriverManager.getConnection(URL)) {
             BenchmarkSchema.load(keeper, EnumSet.of(BenchmarkWorkload.POINT_READ), 10, 1, 1);
-            BenchmarkWorkload.Size tooLarge = new BenchmarkWorkload.Size(1000, 1, new AtomicLong(10));
+            BenchmarkWorkload.Size tooLarge = new BenchmarkWorkload.Size(1000, 1, new AtomicLong(10), false);
             LoadRunner runner = new LoadRunner(
                     () -> DriverManager.getConnection(URL),
                     new ProcessorTime(List.of(), null),
@@ -137,7 +139,8 @@ class BenchTest {
 
     private static BenchmarkRunner.Options options(List<BenchmarkWorkload> workloads, boolean json) {
         List<Long> pids = List.of(ProcessHandle.current().pid());
-        return new BenchmarkRunner.Options(URL, workloads, List.of(1, 3), 200, 2, 4, null, 0.01, 0.05, 1, pids, json);
+        return new BenchmarkRunner.Options(
+                URL, workloads, List.of(1, 3), 200, 2, 4, null, 0.01, 0.05, 1, pids, json, /* preparesOnce= */ json);
     }
 
     private static String run(BenchmarkRunner.Options options) throws Exception {

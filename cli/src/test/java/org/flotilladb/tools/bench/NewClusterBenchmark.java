@@ -51,7 +51,7 @@ public final class NewClusterBenchmark {
         ConnectionSource source = () -> DriverManager.getConnection(url);
         try (Connection connection = source.open()) {
             BenchmarkSchema.load(connection, EnumSet.of(BenchmarkWorkload.POINT_UPDATE), ROWS, 1, 1);
-            BenchmarkWorkload.Size size = new BenchmarkWorkload.Size(ROWS, 1, new AtomicLong(ROWS));
+            BenchmarkWorkload.Size size = new BenchmarkWorkload.Size(ROWS, 1, new AtomicLong(ROWS), true);
             LoadRunner runner =
                     new LoadRunner(source, new ProcessorTime(List.of(), null), null, size, 0, WINDOW_SECONDS, 1);
             List<BenchResult> windows = new ArrayList<>();

@@ -117,7 +117,7 @@ public final class WritersBenchmark {
             int index = Integer.parseInt(arguments[0]);
             double seconds = Double.parseDouble(arguments[1]);
             BenchmarkWorkload.Size size =
-                    new BenchmarkWorkload.Size(ROWS, BRANCHES, new AtomicLong((index + 1) * IDS_PER_APPLICATION));
+                    new BenchmarkWorkload.Size(ROWS, BRANCHES, new AtomicLong((index + 1) * IDS_PER_APPLICATION), true);
             List<Connection> connections = new ArrayList<>();
             List<LoadRunner> runners = new ArrayList<>();
             for (String url : List.of(arguments[2], arguments[3])) {

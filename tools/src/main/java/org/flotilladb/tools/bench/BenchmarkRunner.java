@@ -40,7 +40,8 @@ public final class BenchmarkRunner {
             double seconds,
             long seed,
             List<Long> pids,
-            boolean json) {}
+            boolean json,
+            boolean preparesOnce) {}
 
     private final Options options;
     private final ConnectionSource source;
@@ -73,7 +74,8 @@ public final class BenchmarkRunner {
             }
             List<String> jsonResults = new ArrayList<>();
             AtomicLong nextId = new AtomicLong(options.rows());
-            BenchmarkWorkload.Size size = new BenchmarkWorkload.Size(options.rows(), options.branches(), nextId);
+            BenchmarkWorkload.Size size =
+                    new BenchmarkWorkload.Size(options.rows(), options.branches(), nextId, options.preparesOnce());
             LoadRunner runner = new LoadRunner(
                     source, processorTime, nodes, size, options.warmUpSeconds(), options.seconds(), options.seed());
             for (BenchmarkWorkload workload : options.workloads()) {

@@ -1,6 +1,5 @@
 package org.flotilladb.tools.bench;
 
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -10,14 +9,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * An operation that the clients of the benchmark repeat. The statements are standard SQL, and each client prepares them
- * once.
+ * An operation that the clients of the benchmark repeat. The statements are standard SQL.
  */
 public enum BenchmarkWorkload {
     /** One row by primary key, autocommit. */
     POINT_READ {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
             return readByKey(connection, size, random);
         }
@@ -26,7 +24,7 @@ public enum BenchmarkWorkload {
     /** One transaction that reads five rows by primary key. */
     FIVE_READS {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(false);
             Client read = readByKey(connection, size, random);
             return () -> {
@@ -41,7 +39,7 @@ public enum BenchmarkWorkload {
     /** 95 % point reads and 5 % point updates. */
     MOSTLY_READS {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             Client read = POINT_READ.client(connection, size, random);
             Client update = POINT_UPDATE.client(connection, size, random);
             return () -> (random.nextInt(20) == 0 ? update : read).run();
@@ -51,17 +49,17 @@ public enum BenchmarkWorkload {
     /** 100 consecutive rows by primary key, autocommit. */
     RANGE {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return readRange(connection, "SELECT val, txt FROM bench_items WHERE id >= ? AND id < ?", size, random);
         }
     },
     /** About 10 rows by a secondary index, autocommit. */
     INDEX_READ {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement select = connection.prepareStatement("SELECT val, txt FROM bench_items WHERE grp = ?");
             return () -> {
+                PreparedStatement select = connection.prepare("SELECT val, txt FROM bench_items WHERE grp = ?");
                 select.setInt(1, random.nextInt(BenchmarkSchema.groups(size.rows())));
                 expectOne(Math.min(1, read(select)));
             };
@@ -70,10 +68,10 @@ public enum BenchmarkWorkload {
     /** COUNT and SUM over all accounts, autocommit. */
     COUNT {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement select = connection.prepareStatement("SELECT COUNT(*), SUM(balance) FROM bench_accounts");
             return () -> {
+                PreparedStatement select = connection.prepare("SELECT COUNT(*), SUM(balance) FROM bench_accounts");
                 try (ResultSet rows = select.executeQuery()) {
                     expect(size.rows(), rows.next() ? rows.getInt(1) : 0);
                 }
@@ -83,21 +81,21 @@ public enum BenchmarkWorkload {
     /** The last 20 rows in the order of an index. */
     LATEST {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return query(connection, "SELECT val, txt FROM bench_items ORDER BY grp DESC FETCH FIRST 20 ROWS ONLY");
         }
     },
     /** The first 20 rows in an order that no index has. */
     TOP {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return query(connection, "SELECT val, txt FROM bench_items ORDER BY val, grp FETCH FIRST 20 ROWS ONLY");
         }
     },
     /** A search for a part of a text, in all rows. */
     LIKE {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             String part = BenchmarkSchema.text(size.rows() - 1).substring(1, 6);
             return query(connection, "SELECT val, txt FROM bench_items WHERE txt LIKE '%" + part + "%'");
         }
@@ -105,21 +103,21 @@ public enum BenchmarkWorkload {
     /** The number of distinct values of an index. */
     DISTINCT {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return query(connection, "SELECT 'groups', COUNT(DISTINCT grp) FROM bench_items");
         }
     },
     /** The sum of the accounts of each branch. */
     GROUP {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return query(connection, "SELECT branch_id, SUM(balance) FROM bench_accounts GROUP BY branch_id");
         }
     },
     /** 100 consecutive accounts with their branches. */
     JOIN {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             return readRange(
                     connection,
                     "SELECT a.balance, b.filler FROM bench_accounts a JOIN bench_branches b ON b.id = a.branch_id"
@@ -131,19 +129,21 @@ public enum BenchmarkWorkload {
     /** All clients increment the same row, autocommit. */
     HOT_ROW {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement update = connection.prepareStatement("UPDATE bench_items SET val = val + 1 WHERE id = 0");
-            return () -> expectOne(update.executeUpdate());
+            return () -> {
+                PreparedStatement update = connection.prepare("UPDATE bench_items SET val = val + 1 WHERE id = 0");
+                expectOne(update.executeUpdate());
+            };
         }
     },
     /** One column of one row by primary key, autocommit. */
     POINT_UPDATE {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement update = connection.prepareStatement("UPDATE bench_items SET val = ? WHERE id = ?");
             return () -> {
+                PreparedStatement update = connection.prepare("UPDATE bench_items SET val = ? WHERE id = ?");
                 update.setInt(1, random.nextInt());
                 update.setInt(2, random.nextInt(size.rows()));
                 expectOne(update.executeUpdate());
@@ -154,10 +154,10 @@ public enum BenchmarkWorkload {
     /** One row of about 100 bytes with a new primary key and a secondary index, autocommit. */
     INSERT {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(true);
-            PreparedStatement insert = connection.prepareStatement("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
             return () -> {
+                PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
                 setNewRow(insert, size, random);
                 expectOne(insert.executeUpdate());
             };
@@ -166,10 +166,10 @@ public enum BenchmarkWorkload {
     /** One transaction that inserts 1,000 such rows as a batch. */
     IMPORT {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(false);
-            PreparedStatement insert = connection.prepareStatement("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
             return () -> {
+                PreparedStatement insert = connection.prepare("INSERT INTO bench_items VALUES (?, ?, ?, ?)");
                 for (int i = 0; i < 1000; i++) {
                     setNewRow(insert, size, random);
                     insert.addBatch();
@@ -182,15 +182,15 @@ public enum BenchmarkWorkload {
     /** One transaction that moves an amount between two accounts. It updates the lower one first, so there is no deadlock. */
     TRANSFER {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(false);
-            PreparedStatement account = connection.prepareStatement(addTo("accounts"));
+            String account = addTo("accounts");
             return () -> {
                 int one = random.nextInt(size.rows());
                 int other = random.nextInt(size.rows());
                 int amount = random.nextInt(-5000, 5001);
-                add(account, amount, Math.min(one, other));
-                add(account, -amount, Math.max(one, other));
+                add(connection.prepare(account), amount, Math.min(one, other));
+                add(connection.prepare(account), -amount, Math.max(one, other));
                 connection.commit();
             };
         }
@@ -198,7 +198,7 @@ public enum BenchmarkWorkload {
     /** One statement that updates two rows in the first half of a table, which is one Region. Autocommit. */
     COMMIT_ONE_REGION {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             int half = size.rows() / 2;
             return updateTwo(connection, () -> {
                 int first = random.nextInt(half);
@@ -210,7 +210,7 @@ public enum BenchmarkWorkload {
     /** One statement that updates one row in each half of a table, in two Regions. Autocommit. */
     COMMIT_TWO_REGIONS {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             int half = size.rows() / 2;
             return updateTwo(connection, () -> new int[] {random.nextInt(half), half + random.nextInt(half)});
         }
@@ -222,26 +222,25 @@ public enum BenchmarkWorkload {
      */
     TPCB {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(false);
-            PreparedStatement account = connection.prepareStatement(addTo("accounts"));
-            PreparedStatement read = connection.prepareStatement("SELECT balance FROM bench_accounts WHERE id = ?");
-            PreparedStatement teller = connection.prepareStatement(addTo("tellers"));
-            PreparedStatement branch = connection.prepareStatement(addTo("branches"));
-            PreparedStatement history =
-                    connection.prepareStatement("INSERT INTO bench_history VALUES (?, ?, ?, ?, ?, ?)");
+            String account = addTo("accounts");
+            String teller = addTo("tellers");
+            String branch = addTo("branches");
             return () -> {
+                PreparedStatement history = connection.prepare("INSERT INTO bench_history VALUES (?, ?, ?, ?, ?, ?)");
+                PreparedStatement read = connection.prepare("SELECT balance FROM bench_accounts WHERE id = ?");
                 int accountId = random.nextInt(size.rows());
                 int tellerId = random.nextInt(size.branches() * BenchmarkSchema.TELLERS_PER_BRANCH);
                 int branchId = tellerId / BenchmarkSchema.TELLERS_PER_BRANCH;
                 int amount = random.nextInt(-5000, 5001);
-                add(account, amount, accountId);
+                add(connection.prepare(account), amount, accountId);
                 read.setInt(1, accountId);
                 try (ResultSet rows = read.executeQuery()) {
                     expectOne(rows.next() ? 1 : 0);
                 }
-                add(teller, amount, tellerId);
-                add(branch, amount, branchId);
+                add(connection.prepare(teller), amount, tellerId);
+                add(connection.prepare(branch), amount, branchId);
                 history.setLong(1, size.nextId().getAndIncrement());
                 history.setInt(2, accountId);
                 history.setInt(3, tellerId);
@@ -257,13 +256,13 @@ public enum BenchmarkWorkload {
     /** One transaction of a mix like TPC-C. */
     TPCC {
         @Override
-        Client client(Connection connection, Size size, SplittableRandom random) throws SQLException {
+        Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException {
             connection.setAutoCommit(false);
             return new OrderEntry(connection, size, random);
         }
     };
 
-    abstract Client client(Connection connection, Size size, SplittableRandom random) throws SQLException;
+    abstract Client client(BenchConnection connection, Size size, SplittableRandom random) throws SQLException;
 
     /** The name on the command line and in reports. */
     public String label() {
@@ -279,9 +278,10 @@ public enum BenchmarkWorkload {
         insert.setString(4, BenchmarkSchema.text(id));
     }
 
-    private static Client readByKey(Connection connection, Size size, SplittableRandom random) throws SQLException {
-        PreparedStatement select = connection.prepareStatement("SELECT val, txt FROM bench_items WHERE id = ?");
+    private static Client readByKey(BenchConnection connection, Size size, SplittableRandom random)
+            throws SQLException {
         return () -> {
+            PreparedStatement select = connection.prepare("SELECT val, txt FROM bench_items WHERE id = ?");
             select.setInt(1, random.nextInt(size.rows()));
             if (read(select) == 0) {
                 throw new SQLException("a row of bench_items is missing");
@@ -290,12 +290,12 @@ public enum BenchmarkWorkload {
     }
 
     /** @param sql returns a row for each key from its first parameter up to its second one */
-    private static Client readRange(Connection connection, String sql, Size size, SplittableRandom random)
+    private static Client readRange(BenchConnection connection, String sql, Size size, SplittableRandom random)
             throws SQLException {
         connection.setAutoCommit(true);
-        PreparedStatement select = connection.prepareStatement(sql);
         int rows = Math.min(100, size.rows());
         return () -> {
+            PreparedStatement select = connection.prepare(sql);
             int first = random.nextInt(size.rows() - rows + 1);
             select.setInt(1, first);
             select.setInt(2, first + rows);
@@ -304,10 +304,12 @@ public enum BenchmarkWorkload {
     }
 
     /** Repeats a query that has rows, in autocommit mode. */
-    private static Client query(Connection connection, String sql) throws SQLException {
+    private static Client query(BenchConnection connection, String sql) throws SQLException {
         connection.setAutoCommit(true);
-        PreparedStatement select = connection.prepareStatement(sql);
-        return () -> expectOne(Math.min(1, read(select)));
+        return () -> {
+            PreparedStatement select = connection.prepare(sql);
+            expectOne(Math.min(1, read(select)));
+        };
     }
 
     /** Reads all rows of a query, and returns their number. */
@@ -321,11 +323,10 @@ public enum BenchmarkWorkload {
         return count;
     }
 
-    private static Client updateTwo(Connection connection, Supplier<int[]> ids) throws SQLException {
+    private static Client updateTwo(BenchConnection connection, Supplier<int[]> ids) throws SQLException {
         connection.setAutoCommit(true);
-        PreparedStatement update =
-                connection.prepareStatement("UPDATE bench_halves SET val = val + 1 WHERE id IN (?, ?)");
         return () -> {
+            PreparedStatement update = connection.prepare("UPDATE bench_halves SET val = val + 1 WHERE id IN (?, ?)");
             int[] two = ids.get();
             update.setInt(1, two[0]);
             update.setInt(2, two[1]);
@@ -364,5 +365,5 @@ public enum BenchmarkWorkload {
      * @param branches the number of branches, each with {@value Schema#TELLERS_PER_BRANCH} tellers
      * @param nextId the next new primary key, shared by all clients and runs
      */
-    record Size(int rows, int branches, AtomicLong nextId) {}
+    record Size(int rows, int branches, AtomicLong nextId, boolean preparesOnce) {}
 }

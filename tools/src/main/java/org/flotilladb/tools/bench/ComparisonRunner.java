@@ -67,7 +67,8 @@ public final class ComparisonRunner {
 
     private LoadRunner load(ConnectionSource source, Connection connection, int rows, int regions) throws SQLException {
         BenchmarkSchema.load(connection, EnumSet.copyOf(options.workloads()), rows, options.branches(), regions);
-        BenchmarkWorkload.Size size = new BenchmarkWorkload.Size(rows, options.branches(), new AtomicLong(rows));
+        BenchmarkWorkload.Size size =
+                new BenchmarkWorkload.Size(rows, options.branches(), new AtomicLong(rows), options.preparesOnce());
         // New connections need a moment, for example to prepare their statements.
         return new LoadRunner(
                 source,

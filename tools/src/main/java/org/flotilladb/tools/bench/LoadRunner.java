@@ -77,7 +77,8 @@ public final class LoadRunner {
         for (Connection connection : connections) {
             // Each phase has other keys. Repeated keys would all be in the caches.
             seed += 7919;
-            BenchmarkWorkload.Client client = workload.client(connection, size, new SplittableRandom(seed));
+            BenchmarkWorkload.Client client = workload.client(
+                    new BenchConnection(connection, size.preparesOnce()), size, new SplittableRandom(seed));
             loops.add(() -> {
                 start.await();
                 return phase.loop(client, connection, durationNs);

@@ -1,13 +1,10 @@
 package org.flotilladb.tools.bench;
 
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -16,15 +13,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * pauses, no remote warehouses and no initial orders, so its results are not comparable with published ones.
  */
 final class OrderEntry implements BenchmarkWorkload.Client {
-    private final Connection connection;
+    private final BenchConnection connection;
     private final OrderSchema schema;
     private final AtomicLong nextId;
     private final SplittableRandom random;
-    private final Map<String, PreparedStatement> prepared = new HashMap<>();
+
     /** Chooses the transaction. It stays after a conflict, so that conflicts do not change the mix. */
     private int percentile;
 
-    OrderEntry(Connection connection, BenchmarkWorkload.Size size, SplittableRandom random) {
+    OrderEntry(BenchConnection connection, BenchmarkWorkload.Size size, SplittableRandom random) {
         this.connection = connection;
         this.schema = OrderSchema.of(size.rows(), size.branches());
         this.nextId = size.nextId();
@@ -173,11 +170,7 @@ final class OrderEntry implements BenchmarkWorkload.Client {
     }
 
     private PreparedStatement bind(String sql, Object... values) throws SQLException {
-        PreparedStatement statement = prepared.get(sql);
-        if (statement == null) {
-            statement = connection.prepareStatement(sql);
-            prepared.put(sql, statement);
-        }
+        PreparedStatement statement = connection.prepare(sql);
         for (int i = 0; i < values.length; i++) {
             statement.setObject(i + 1, values[i]);
         }
