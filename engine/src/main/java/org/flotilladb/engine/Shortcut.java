@@ -7,6 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
  * comparison with H2 fails unless it reaches all of them. Only processes with a {@link ShortcutProbe} count. Thread-safe.
  */
 public enum Shortcut {
+    /** A text is prepared again with its earlier plan, and without a check of the catalog. */
+    KNOWN_TEXT,
     /** A query reads the newest versions of the replicas in its process. */
     NEWEST_READ,
     /** A query reads the newest versions with one request to another process. */

@@ -38,6 +38,11 @@ public interface SqlSession extends AutoCloseable {
     /** Like {@link #execute}, for work that only prepares the statement on the newest catalog. */
     <T> T prepare(String sql, SqlWork<T> work) throws SQLException;
 
+    /** Like {@link #prepare}, but a text that the session knows may stay on an outdated catalog. Its execution moves to the newest one. */
+    default <T> T prepareKnown(String sql, SqlWork<T> work) throws SQLException {
+        return prepare(sql, work);
+    }
+
     /** Called within the work, before each execution of a prepared statement of H2. Keeps the types of its result when plans change. */
     void refreshPlan(Statement h2) throws SQLException;
 

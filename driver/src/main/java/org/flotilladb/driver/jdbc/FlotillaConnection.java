@@ -25,7 +25,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.flotilladb.driver.csv.CsvCalls;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
@@ -153,6 +152,12 @@ public final class FlotillaConnection implements Connection {
     <T> T prepare(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
         SqlSession open = sessionWithHeap();
         return run(by, sql, 0, () -> open.prepare(sql, work));
+    }
+
+    /** The same for a statement whose execution will check the catalog. */
+    <T> T prepareKnown(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
+        SqlSession open = sessionWithHeap();
+        return run(by, sql, 0, () -> open.prepareKnown(sql, work));
     }
 
     /** Runs many executions of a statement together. Returns empty if they must run one by one. */
@@ -283,7 +288,7 @@ public final class FlotillaConnection implements Connection {
     }
 
     private PreparedStatement prepare(String sql, TextMaker maker) throws SQLException {
-        String text = BackupStatements.forH2(CsvCalls.forH2(sql));
+        String text = PlainTexts.forH2(sql);
         return new FlotillaPreparedStatement(this, text, h2 -> maker.make(h2, text));
     }
 
@@ -303,7 +308,7 @@ public final class FlotillaConnection implements Connection {
     }
 
     private CallableStatement call(String sql, int type, int concurrency) throws SQLException {
-        String text = BackupStatements.forH2(sql);
+        String text = PlainTexts.forH2(sql);
         return PreparedCall.of(this, text, h2 -> h2.prepareCall(text, type, concurrency));
     }
 

@@ -60,7 +60,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
         super(connection, maker);
         this.sql = sql;
         Arrays.fill(values, UNSET);
-        prepare(sql);
+        prepareKnown(sql);
     }
 
     @Override
@@ -377,7 +377,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
 
     @Override
     public ResultSetMetaData getMetaData() throws SQLException {
-        return own().getMetaData();
+        return own(described()).getMetaData();
     }
 
     @Override
@@ -409,7 +409,7 @@ final class FlotillaPreparedStatement extends AbstractPreparedStatement {
 
     @Override
     public ParameterMetaData getParameterMetaData() throws SQLException {
-        return own().getParameterMetaData();
+        return own(described()).getParameterMetaData();
     }
 
     @Override

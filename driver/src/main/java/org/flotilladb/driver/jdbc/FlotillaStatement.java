@@ -9,7 +9,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.flotilladb.driver.csv.CsvCalls;
+import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
 
 /** A statement. Its executions go through the session, which may move to another connection of H2. */
@@ -33,6 +33,9 @@ class FlotillaStatement implements Statement {
     private Connection madeOn;
     /** Null unless this is a prepared statement or call. */
     private String preparedSql;
+
+    /** Whether the statement of H2 may have the columns and types of an outdated catalog. */
+    private boolean mayBeOutdated;
 
     /** The last text of {@link #mayHaveConstantMatch}, and its result. */
     private String examinedSql;
@@ -113,14 +116,13 @@ class FlotillaStatement implements Statement {
             connection.close();
             return result;
         }
-        String text = BackupStatements.forH2(CsvCalls.forH2(sql));
-        UnsupportedStatements.check(text);
+        String text = PlainTexts.forH2(sql);
         return runChecked(text, h2 -> work.run(h2, text));
     }
 
     /** Prepares the statement of H2. */
     final Statement prepare(String sql) throws SQLException {
-        UnsupportedStatements.check(sql);
+        mayBeOutdated = false;
         preparedSql = sql;
         return connection.prepare(this, sql, this::on);
     }
@@ -135,10 +137,22 @@ class FlotillaStatement implements Statement {
     @SuppressWarnings({"StringEquality", "ReferenceEquality"})
     final boolean mayHaveConstantMatch(String sql) {
         if (sql != examinedSql) {
-            hasConstantMatch = ConstantMatches.mayBeIn(sql);
+            hasConstantMatch = !PlainTexts.contains(sql) && ConstantMatches.mayBeIn(sql);
             examinedSql = sql;
         }
         return hasConstantMatch;
+    }
+
+    final void prepareKnown(String sql) throws SQLException {
+        preparedSql = sql;
+        mayBeOutdated = connection.session() instanceof MovableSession;
+        connection.prepareKnown(this, sql, this::on);
+    }
+
+    /** Returns the statement of H2 for its metadata. */
+    final Statement described() throws SQLException {
+        checkOpen();
+        return mayBeOutdated ? prepare(preparedSql) : h2();
     }
 
     /** Runs a text that was already checked. */
@@ -146,6 +160,7 @@ class FlotillaStatement implements Statement {
         return connection.execute(this, sql, queryTimeoutSeconds, h2 -> {
             Statement statement = on(h2);
             T result = work.run(statement);
+            mayBeOutdated = false;
             connection.noteResult(statement);
             return result;
         });

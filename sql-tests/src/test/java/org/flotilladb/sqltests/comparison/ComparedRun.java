@@ -223,6 +223,10 @@ final class ComparedRun implements AutoCloseable {
                 table,
                 !hasSnapshots,
                 () -> outcome(() -> {
+                    // Some applications keep a statement, and others prepare it for each use.
+                    if (history.size() % 3 == 0 && prepared.containsKey(statement.sql())) {
+                        prepared.remove(statement.sql()).close();
+                    }
                     if (!prepared.containsKey(statement.sql())) {
                         prepared.put(statement.sql(), ours.prepareStatement(statement.sql()));
                     }

@@ -68,6 +68,29 @@ class CurrentCatalogTest {
         return assertThrows(SQLException.class, () -> rows(connection, sql)).getSQLState();
     }
 
+    @Test
+    void textThatIsPreparedAgainFollowsTheCatalog() throws SQLException {
+        String sql = "SELECT * FROM salaries";
+        try (Connection user = user("CLIENT")) {
+            user.prepareStatement(sql).close();
+            change("ALTER TABLE salaries ADD b INT");
+            try (PreparedStatement again = user.prepareStatement(sql)) {
+                assertEquals(2, again.getMetaData().getColumnCount());
+            }
+            change("ALTER TABLE salaries ADD c INT");
+            try (PreparedStatement again = user.prepareStatement(sql)) {
+                assertEquals(3, again.executeQuery().getMetaData().getColumnCount());
+            }
+            change("REVOKE SELECT ON salaries FROM reports");
+            assertEquals(
+                    "90096",
+                    assertThrows(
+                                    SQLException.class,
+                                    () -> user.prepareStatement(sql).executeQuery())
+                            .getSQLState());
+        }
+    }
+
     /** The first statement of the transaction ends before, or without, a check of the catalog. */
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """

@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.flotilladb.engine.Shortcut;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -57,6 +58,22 @@ class RemoteRequestsTest {
         }
         assertEquals(0, fewest);
         assertEquals(1, database.requests(range.replace("?", "100")));
+    }
+
+    @Test
+    void manyTextsArePreparedAgainWithTheirPlans() throws SQLException {
+        long reused = 0;
+        for (int round = 0; round < 6 && reused < 30; round++) {
+            // New statistics may end the plans.
+            long before = Shortcut.KNOWN_TEXT.uses();
+            for (int text = 0; text < 30; text++) {
+                database.flotilla
+                        .prepareStatement("SELECT n + " + text + " FROM t WHERE id = ?")
+                        .close();
+            }
+            reused = Shortcut.KNOWN_TEXT.uses() - before;
+        }
+        assertEquals(30, reused);
     }
 
     @Test

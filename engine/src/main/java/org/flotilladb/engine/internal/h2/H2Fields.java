@@ -20,6 +20,7 @@ enum H2Fields {
     ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd", "engine.SessionLocal"),
     STATEMENT_DATA_ID("statementModificationDataId", "engine.SessionLocal"),
     SNAPSHOT_DATA_ID("snapshotDataModificationId", "engine.SessionLocal"),
+    QUERY_CACHE("queryCache", "engine.SessionLocal"),
     LOB_STORAGE("lobStorage", "engine.Database"),
     SOURCE_COMPILER("compiler", "engine.Database"),
     CATALOG_TABLE("meta", "engine.Database"),

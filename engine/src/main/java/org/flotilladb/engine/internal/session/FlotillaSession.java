@@ -133,6 +133,26 @@ public final class FlotillaSession implements MovableSession {
         return run(sql, work, true);
     }
 
+    @Override
+    public <T> T prepareKnown(String sql, SqlWork<T> work) throws SQLException {
+        checkOpen();
+        connection.checkUser();
+        KnownStatements.Known known = sql == null || mirror().retired()
+                ? null
+                : connection.statements().find(sql);
+        if (known == null || known.isRestricted()) {
+            return prepare(sql, work);
+        }
+        T prepared = new StatementLoop<>(connection, runner, sql, work, true).prepareInPlace(known);
+        if (prepared == null) {
+            prepared = prepare(sql, work);
+            if (connection.statements().find(sql) == known) {
+                known.plan().keepCached(h2Session(), sql);
+            }
+        }
+        return prepared;
+    }
+
     private <T> T run(String sql, SqlWork<T> work, boolean onlyPrepares) throws SQLException {
         StatementLoop<T> loop = new StatementLoop<>(connection, runner, sql, work, onlyPrepares);
         RunningCommand call = RunningCommand.beginCall();

@@ -8,6 +8,7 @@ import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.StatementShapes;
 import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
+import org.flotilladb.engine.internal.h2.KeptPlan;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
@@ -22,7 +23,8 @@ final class KnownStatements {
     /** Longer texts have literals and are rarely repeated. */
     private static final int MAX_CHARS = 8192;
 
-    private static final Known NO_TEXT = new Known(StatementDescription.NONE, false, null, null, null, null, null);
+    private static final Known NO_TEXT =
+            new Known(StatementDescription.NONE, false, null, null, null, null, null, null);
 
     /**
      * @param isRestricted whether the text uses a feature that the cluster allows now, but may forbid later
@@ -31,6 +33,7 @@ final class KnownStatements {
      * @param values null for an operation without a text
      * @param shortcuts null if the statement has none
      * @param usage null for an operation without a text
+     * @param plan the same
      */
     record Known(
             StatementDescription description,
@@ -39,7 +42,8 @@ final class KnownStatements {
             LargeResults results,
             EarlyValues values,
             WriteShortcuts shortcuts,
-            StatementUsage usage) {}
+            StatementUsage usage,
+            KeptPlan plan) {}
 
     private final JdbcConnection h2;
     private final FeatureGuard guard;
@@ -96,7 +100,8 @@ final class KnownStatements {
                 description.onlyReads() ? new LargeResults() : null,
                 new EarlyValues(),
                 WriteShortcuts.of(description),
-                usage(sql, description));
+                usage(sql, description),
+                new KeptPlan());
         // The analyzer may have extended the search path and restored it.
         sessionId = session.getModificationId();
         lastSql = sql;

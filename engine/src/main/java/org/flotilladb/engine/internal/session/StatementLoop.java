@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.session;
 import java.sql.SQLException;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.SqlSession.SqlWork;
 import org.flotilladb.engine.internal.activity.StatementUsage;
@@ -98,6 +99,30 @@ final class StatementLoop<T> {
         } finally {
             state().pass().passes(null, null);
             pass.leave();
+        }
+    }
+
+    /** Prepares a known text on the present mirror, without a check of the catalog. Returns null if the statement must {@link #run} for this. */
+    T prepareInPlace(Known known) throws SQLException {
+        if (!known.plan().keepCached(h2(), sql)) {
+            return null;
+        }
+        // New statistics may still end the plan. H2 then parses the text, which can begin a transaction.
+        boolean hadTransaction = state().inTransaction();
+        DdlGate.Pass pass = enterGate();
+        try {
+            return Shortcut.KNOWN_TEXT.countIf(connection.statements().find(sql) != null)
+                    ? runner.prepare(known.description(), work)
+                    : null;
+        } catch (SQLException e) {
+            // An outdated catalog may have caused it.
+            return null;
+        } finally {
+            state().pass().passes(null, null);
+            pass.leave();
+            if (!hadTransaction && state().inTransaction()) {
+                releaseMirror();
+            }
         }
     }
 

@@ -1,0 +1,34 @@
+package org.flotilladb.driver.jdbc;
+
+import java.lang.ref.WeakReference;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.flotilladb.driver.csv.CsvCalls;
+
+/** Remembers the texts that the driver neither translates, rejects nor limits, so that it searches each of them once. Thread-safe. */
+final class PlainTexts {
+    private static final int SLOTS = 1 << 14;
+
+    /** By their hash. Weak, so that a text lives no longer than in the application or in a session. */
+    private static final AtomicReferenceArray<WeakReference<String>> TEXTS = new AtomicReferenceArray<>(SLOTS);
+
+    private PlainTexts() {}
+
+    static boolean contains(String sql) {
+        WeakReference<String> known = sql == null ? null : TEXTS.get(sql.hashCode() & (SLOTS - 1));
+        return known != null && sql.equals(known.get());
+    }
+
+    /** Returns the text for H2, and throws for a rejected statement. */
+    static String forH2(String sql) throws SQLException {
+        if (sql == null || contains(sql)) {
+            return sql;
+        }
+        String text = BackupStatements.forH2(CsvCalls.forH2(sql));
+        UnsupportedStatements.check(text);
+        if (text.equals(sql) && !ConstantMatches.mayBeIn(sql)) {
+            TEXTS.set(sql.hashCode() & (SLOTS - 1), new WeakReference<>(sql));
+        }
+        return text;
+    }
+}
