@@ -46,18 +46,20 @@ public final class DatabaseRestores {
         return !url.text(UrlSetting.RESTORE_FROM).isEmpty() && !url.flag(UrlSetting.IFEXISTS);
     }
 
-    /** Restores a database that does not exist from RESTORE_FROM. Returns a warning if there is no backup, otherwise null. */
-    static String fill(JdbcUrl url, KeySpace keySpace, String name) throws SQLException {
+    /** Restores a database that does not exist from RESTORE_FROM. Returns a warning if it lacks the data of a backup, otherwise null. */
+    static String fill(JdbcUrl url, KeySpace keySpace, String name, boolean exists) throws SQLException {
         String source = url.text(UrlSetting.RESTORE_FROM);
         RestoreTarget target =
                 new RestoreTarget(keySpace, name, ConnectionSecurity.user(url), url.text(UrlSetting.PASSWORD), false);
-        if (StoredBackups.restoreIfMissing(source, url.flag(UrlSetting.RESTORE_REQUIRED), target)) {
-            return null;
+        boolean isRequired = url.flag(UrlSetting.RESTORE_REQUIRED);
+        String warning = exists || StoredBackups.restoreIfMissing(source, isRequired, target)
+                ? StoredBackups.checkRestored(source, isRequired, target)
+                : "The database " + name + " is new and empty, because there is no backup in "
+                        + StoredBackups.absolute(source) + ".";
+        if (warning != null) {
+            // A connection pool discards the warnings of its connections.
+            LoggerFactory.getLogger(DatabaseRestores.class).warn("{}", warning);
         }
-        String warning = "The database " + name + " is new and empty, because there is no backup in "
-                + StoredBackups.absolute(source) + ".";
-        // A connection pool discards the warnings of its connections.
-        LoggerFactory.getLogger(DatabaseRestores.class).warn("{}", warning);
         return warning;
     }
 

@@ -374,9 +374,8 @@ final class OpenDatabases {
             // A key space in memory has only one database.
             List<String> names = url.kind() == JdbcUrl.Kind.MEMORY ? List.of() : SqlDatabases.names(keySpace);
             String name = name(url, names);
-            boolean restores = !names.contains(name) && DatabaseRestores.fillsNewDatabase(url);
-            openingWarning = restores
-                    ? DatabaseRestores.fill(url, keySpace, name)
+            openingWarning = DatabaseRestores.fillsNewDatabase(url)
+                    ? DatabaseRestores.fill(url, keySpace, name, names.contains(name))
                     : NewDatabases.olderDatabasesWarning(name, names, url.kind() == JdbcUrl.Kind.FILE);
             SqlDatabase database = SqlDatabases.open(keySpace, name, UrlSettings.of(url.settings(), Scope.DATABASE));
             try {

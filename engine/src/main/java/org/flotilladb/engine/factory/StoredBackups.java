@@ -69,6 +69,11 @@ public final class StoredBackups {
         return new FirstRestore(source, isRequired, target, System::nanoTime).run();
     }
 
+    /** Returns a warning if an existing database has missed its restore, or null. Throws instead if the restore is required. */
+    public static String checkRestored(String source, boolean isRequired, RestoreTarget target) throws SQLException {
+        return new FirstRestore(source, isRequired, target, System::nanoTime).checkNotMissed();
+    }
+
     /** The key that a connection inserts to create a database. A restore writes it without an insert. */
     public static byte[] creationKey(String database) {
         return CatalogKeys.databaseByName(database);

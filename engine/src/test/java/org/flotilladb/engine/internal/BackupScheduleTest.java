@@ -6,6 +6,7 @@ import static org.flotilladb.engine.internal.SqlFixture.run;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -312,6 +313,39 @@ class BackupScheduleTest {
         check(session, STATE, "DONE");
         assertEquals("", process.checkPlace(1, nowMs.get()));
         assertTrue(process.checkPlace(1, nowMs.get() + HOUR_MS).contains("same shared directory"));
+    }
+
+    @Test
+    void cutOffBackupIsReported() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        Files.writeString(Path.of(StoredBackups.list(backups.toString()).get(0)), "FLOTILLA");
+        pollLater(process);
+        checkFailure(session, "is damaged");
+    }
+
+    @Test
+    void restoreFromAMovedPlaceDoesNotCreateTheFormerOne() throws Exception {
+        process().poll();
+        StoredBackups.restoreIfMissing(
+                Files.move(backups, backups.resolveSibling("moved")).toString(), true, newDatabase());
+        KeySpace keys = target.cluster.process();
+        try (BackupScheduler restored = new BackupScheduler(() -> keys, nowMs::get, nowNs::get)) {
+            restored.poll();
+        }
+        checkFailure(target.session(), "have vanished");
+        assertFalse(Files.exists(backups));
+        assertNull(StoredBackups.checkRestored(backups.resolveSibling("moved").toString(), true, newDatabase()));
+    }
+
+    @Test
+    void databaseThatAClientHasCreatedFirstIsNotTakenForRestored() throws Exception {
+        run(target.session(), "CREATE TABLE MAILS(N INT)");
+        assertNull(StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
+        process().poll();
+        assertTrue(StoredBackups.checkRestored(backups.toString(), false, newDatabase())
+                .contains("began empty"));
+        assertThrows(SQLException.class, () -> StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
     }
 
     private void checkNoStart(Path from, boolean isRequired, String part) throws SQLException {

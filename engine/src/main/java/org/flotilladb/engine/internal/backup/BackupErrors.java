@@ -29,10 +29,7 @@ public final class BackupErrors {
         try {
             return work.run();
         } catch (DamagedBackupException e) {
-            throw error(
-                    e.getMessage() + " Use another copy of the file, or an earlier backup.",
-                    ErrorCode.FILE_CORRUPTED_1,
-                    e);
+            throw damaged(e, "Use another copy of the file, or an earlier backup.");
         } catch (IOException e) {
             throw error("Cannot use " + path + " for backups: " + reason(e) + ".", ErrorCode.IO_EXCEPTION_1, e);
         } catch (KeySpaceException e) {
@@ -42,6 +39,10 @@ public final class BackupErrors {
         } catch (DbException e) {
             throw e.getSQLException();
         }
+    }
+
+    static SQLException damaged(DamagedBackupException e, String advice) {
+        return error(e.getMessage() + " " + advice, ErrorCode.FILE_CORRUPTED_1, e);
     }
 
     private static SQLException error(String message, int code, IOException cause) {

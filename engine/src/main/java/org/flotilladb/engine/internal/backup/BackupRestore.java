@@ -77,7 +77,7 @@ public final class BackupRestore implements VerifiedBackup {
                 continuesHere = continuesAtSource(values.schedule());
                 staged.publish(
                         DatabaseIdentity.restoredFrom(chain.newest(), target),
-                        continuesHere ? ScheduleState.NEW.succeeded(info()) : null);
+                        values.schedule() == null ? null : ScheduleState.restoredFrom(info(), continuesHere));
             } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);
                 throw e;

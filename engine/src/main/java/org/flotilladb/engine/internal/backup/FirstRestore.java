@@ -13,6 +13,9 @@ import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.backup.file.BackupFile;
+import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
+import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
 import org.flotilladb.engine.internal.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -85,6 +88,41 @@ public final class FirstRestore implements BackupListener {
         return true;
     }
 
+    /**
+     * For a database that exists: a client may have created it before any node knew of its restore.
+     *
+     * @return a warning if the database began empty and has taken no backup, although the source has one; otherwise null
+     */
+    public String checkNotMissed() throws SQLException {
+        DatabaseIdentity identity = BackupErrors.converted(
+                source,
+                () -> transactions.read(reader -> DatabaseIdentity.of(reader.get(CatalogKeys.identity(
+                        StoredNumber.of(reader.get(CatalogKeys.databaseByName(target.database()))))))));
+        if (identity.predatesIdentities()
+                || identity.lineage().serial() > 0
+                || !identity.lineage().originName().isEmpty()) {
+            return null;
+        }
+        try {
+            return BackupErrors.converted(source, () -> {
+                BackupLocation location = BackupPaths.locate(source);
+                BackupFile newest = location.isFile()
+                        ? BackupFile.read(location.file())
+                        : PlaceSurvey.of(location.place()).newest();
+                if (newest == null || newest.header().lineage().identity() == identity.id()) {
+                    return null;
+                }
+                throw notCreated("it exists, but began empty and lacks the data of " + newest.path()
+                        + ". Drop it or remove its directory, and connect again. To keep it, remove RESTORE_FROM.");
+            });
+        } catch (SQLException e) {
+            if (isRequired) {
+                throw e;
+            }
+            return e.getMessage();
+        }
+    }
+
     /** The wait ends when the other process has finished, or has stopped renewing its lease. */
     private Turn awaitTurn() {
         Turn turn = claim();
@@ -143,12 +181,18 @@ public final class FirstRestore implements BackupListener {
         }
         List<PlacedFile> files = BackupDirectory.members(location.place());
         if (!files.isEmpty()) {
-            return BackupRestore.verify(files.get(files.size() - 1), this);
+            try {
+                return BackupRestore.verify(files.get(files.size() - 1), this);
+            } catch (DamagedBackupException e) {
+                throw BackupErrors.damaged(
+                        e, "To start from an earlier backup, move the newest file out of " + location + ".");
+            }
         }
         if (!BackupDirectory.isUnused(location.place())) {
-            throw notCreated(location + " has no complete backup with a number, but is not empty ("
-                    + location.place().list().stream().sorted().limit(3).collect(Collectors.joining(", "))
-                    + "). Let RESTORE_FROM name a backup or its directory. For a new database, remove these files.");
+            throw notCreated(
+                    location + " has no complete backup with a number, but is not empty ("
+                            + location.place().list().stream().sorted().limit(3).collect(Collectors.joining(", "))
+                            + "). If one of these is a backup or has the backups, add it to RESTORE_FROM. A new database needs an empty place.");
         }
         if (isRequired) {
             throw notCreated("there is no backup in " + location

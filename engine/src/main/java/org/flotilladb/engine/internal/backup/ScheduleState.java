@@ -19,6 +19,20 @@ record ScheduleState(long job, long backupMs, long failedMs, String result, Stri
     private static final int FORMAT = 1;
     private static final long MAX_RETRY_MS = 300_000;
 
+    /**
+     * The state has a last backup, so that a place which is gone counts as vanished.
+     *
+     * @param isNewest whether the backup is the newest one in the place of the schedule. Otherwise an attempt is due at once
+     */
+    static ScheduleState restoredFrom(BackupInfo backup, boolean isNewest) {
+        ScheduleState state = NEW.succeeded(backup);
+        return isNewest
+                ? state
+                : state.failed(
+                        1,
+                        "The database comes from " + backup.file() + ", not from the newest backup of its schedule.");
+    }
+
     boolean isDue(BackupSchedule schedule, long nowMs) {
         long intervalMs = schedule.intervalSeconds() * 1000;
         // A time far in the future comes from a wrong clock, and must not stop the backups.

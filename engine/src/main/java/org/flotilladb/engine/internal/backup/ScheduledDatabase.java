@@ -74,11 +74,13 @@ final class ScheduledDatabase {
         try {
             PlaceSurvey survey =
                     BackupErrors.converted(schedule.directory(), () -> requirePlace(schedule, state, false));
-            return BackupDirectory.reaches(survey.members(), state.backupMs())
+            return survey.newest() != null
+                            && survey.newest().path().equals(survey.last())
+                            && BackupDirectory.reaches(survey.members(), state.backupMs())
                     ? state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()))
                     : state.failed(
                             nowMs.getAsLong(),
-                            "The last backup was removed from " + schedule.directory()
+                            "The last backup is damaged, or was removed from " + schedule.directory()
                                     + ". The next one follows within five minutes.");
         } catch (SQLException e) {
             return state.checked(e.getMessage());
@@ -114,7 +116,8 @@ final class ScheduledDatabase {
         if (state.backupMs() != 0 && survey.members().isEmpty() && !survey.hasOwnerFile()) {
             throw BackupErrors.refused("The backups in " + place
                     + " have vanished, or this node does not share the place with the one that"
-                    + " wrote them. Mount it again. To begin anew there: " + PlaceOwnership.takeOverCall(place));
+                    + " wrote them. Mount it again, or set a schedule for another place. To begin anew there: "
+                    + PlaceOwnership.takeOverCall(place));
         }
         return survey;
     }
@@ -196,6 +199,12 @@ final class ScheduledDatabase {
     Optional<BackupSchedules.LastFailure> takeLast(BackupSchedule schedule, boolean acceptsVanished) {
         ScheduleState state = source.transactions().read(this::state);
         try {
+            if (acceptsVanished && state.hasFailed()) {
+                LOG.error(
+                        "Trying the last backup in {} despite its failure. Check that the next start restores from there: {}",
+                        schedule.directory(),
+                        state.message());
+            }
             write(schedule, acceptsVanished ? ScheduleState.NEW : state, null);
         } catch (SQLException e) {
             boolean isRefused = FailureKind.REFUSED.sqlState().equals(e.getSQLState())

@@ -142,14 +142,14 @@ public final class NodeDeparture {
                 .ifPresentOrElse(
                         why -> {
                             String message =
-                                    "THE DATA END WITH THIS NODE, AND THE LAST BACKUP IS NOT STORED. Keep the directories of the nodes that ended last. "
+                                    "THE DATA END WITH THIS NODE, AND THE LAST BACKUP IS NOT STORED. Start the nodes that ended last with their directories, and mend this: "
                                             + why;
                             LOG.error("{}", message);
                             // A shutdown hook may have closed the log.
                             System.err.println("Flotilla: " + message);
                         },
                         () -> LOG.warn(
-                                "The cluster ends with this node. The last backup of each database with a schedule is stored; other databases end here"));
+                                "The cluster ends with this node. The last backup of each database with a schedule is stored; other databases end here. Start all nodes with empty directories and RESTORE_FROM, or most of them with these directories"));
     }
 
     /** True also if a node is only slow: an address that is no longer in use may swallow the request. */
@@ -178,10 +178,10 @@ public final class NodeDeparture {
         }
         if (state == HandOverState.HAND_OVER_NO_SUCCESSOR) {
             LOG.error(
-                    "THE DATA END WITH THIS NODE: no other node stays to take them over, and its directory is ephemeral. Only a backup, or the directories of the nodes that ended last, can bring them back");
+                    "THE DATA END WITH THIS NODE: no other node stays to take them over, and its directory is ephemeral. It takes no last backup, which needs a schedule and a majority of the nodes. Only an earlier backup, or the directories of the nodes that ended last, can bring them back");
         } else {
             LOG.error(
-                    "This node ends with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority",
+                    "This node ends with its votes, although its directory is ephemeral: {}. The cluster stops if it loses its majority, and then takes no last backup",
                     store.clusterVersion() < ClusterVersion.HAND_OVER
                             ? "other nodes run an older release"
                             : "the other nodes have not taken them over in time");
