@@ -3,7 +3,7 @@ package org.flotilladb.region.store.common;
 import com.google.protobuf.ByteString;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.RegionRequest;
@@ -11,7 +11,8 @@ import org.flotilladb.proto.RegionResponse;
 
 /** The commits that a node has its Store reject before a restore, and before its last backup. See docs/internals/backup-format.md. Thread-safe. */
 public final class WriteGate {
-    private final Map<ByteString, String> reasonsByKey = new ConcurrentHashMap<>();
+    private final Map<ByteString, String> reasonsByKey =
+            new ConcurrentSkipListMap<>(ByteString.unsignedLexicographicalComparator());
     private volatile boolean isFrozen;
 
     /** Fails each transaction that inserts the key. It may still be put. */
