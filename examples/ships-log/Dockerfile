@@ -1,0 +1,18 @@
+# The application with an archive of its classes, for a quick start. See "Options of the JVM" in docs/performance.md.
+#   mvn package && docker build -t ships-log .
+# Give the containers their URL in SPRING_DATASOURCE_URL, and SERVER_ADDRESS=0.0.0.0.
+ARG JAVA_IMAGE=eclipse-temurin:17-jre
+FROM $JAVA_IMAGE
+COPY target/ships-log.jar /tmp/
+# Java archives no classes from nested jars.
+RUN java -Djarmode=tools -jar /tmp/ships-log.jar extract --destination /app
+WORKDIR /app
+# The training run starts a single node, migrates its database and ends. Some images lack the archive of the JDK's own classes.
+RUN java -Xshare:dump \
+ && java -XX:+UseSerialGC -XX:ArchiveClassesAtExit=classes.jsa '-Xlog:cds*=off' -Dspring.context.exit=onRefresh -jar ships-log.jar \
+      --spring.datasource.url=jdbc:flotilla:node:/tmp/training \
+ && test -s classes.jsa \
+ && rm -r /tmp/training \
+ && install -d -o 10001 -g 10001 data
+USER 10001:10001
+ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000", "-XX:SharedArchiveFile=classes.jsa", "-jar", "ships-log.jar"]
