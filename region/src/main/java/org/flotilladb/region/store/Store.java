@@ -619,7 +619,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         return resources.gate();
     }
 
-    /** Ends all commits at this Store for good. The {@link #gate} shows when this has taken effect. */
+    /** Rejects all commits until this Store stops. The {@link #gate} shows when this has taken effect. */
     public void freeze() {
         loop.submit(resources.gate()::freeze);
     }

@@ -73,7 +73,7 @@ public final class ScheduleFunctions {
             BackupSource.of(database).ownership(false).grant(place);
             return null;
         });
-        // The schedule begins anew, so it deletes no backup of the former owner.
+        // The schedule gets a new start time, so it deletes no backup of the former owner.
         store(
                 database,
                 before -> before != null && before.directory().equals(place.toString())

@@ -116,7 +116,7 @@ final class ScheduledDatabase {
         if (state.backupMs() != 0 && survey.members().isEmpty() && !survey.hasOwnerFile()) {
             throw BackupErrors.refused("The backups in " + place
                     + " have vanished, or this node does not share the place with the one that"
-                    + " wrote them. Mount it again, or set a schedule for another place. To begin anew there: "
+                    + " wrote them. Mount it again, or set a schedule for another place. To use it as it is: "
                     + PlaceOwnership.takeOverCall(place));
         }
         return survey;
