@@ -8,6 +8,7 @@ public enum Optimization {
     LATE_TIMESTAMPS,
     KEY_FILTERS,
     EARLY_VALUES,
+    LATER_LOCKS,
     BULK_COMMIT,
     REMOTE_NEWEST_READS,
     NEAREST_REPLICA,

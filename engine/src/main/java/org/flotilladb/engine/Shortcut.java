@@ -45,6 +45,8 @@ public enum Shortcut {
     POSTPONED_CHECKS,
     /** A statement requests its values of sequences together with its timestamp. */
     EARLY_VALUES,
+    /** A generated key gets its lock after the INSERT. */
+    LATER_LOCKS,
     /** The Stores omit rows or columns. */
     FILTER_AT_STORES,
     /** The Stores aggregate rows. */

@@ -375,6 +375,11 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public boolean lockNewLater(List<byte[]> keys) {
+        return !Optimization.LATER_LOCKS.isOff() && transaction.lockNewLater(keys);
+    }
+
+    @Override
     public long mark() {
         return transaction.mark();
     }

@@ -248,6 +248,14 @@ public interface KeyTransaction {
     NewKeys lockNew(List<byte[]> keys, long waitMs);
 
     /**
+     * Like {@link #lockNew} for buffered keys from a sequence, which no other transaction is expected to insert. Returns true
+     * if none of them exists, and they get their locks soon without a wait. Otherwise the caller locks them as usual.
+     */
+    default boolean lockNewLater(List<byte[]> keys) {
+        return false;
+    }
+
+    /**
      * Locks keys that this statement has read, without a wait. Throws UNCONFIRMED if another transaction holds one of them, or
      * has changed it since.
      */

@@ -29,7 +29,7 @@ record EarlyView(Transaction transaction, TimestampView later) implements ReadVi
         return statement == null
                 ? later.getAll(keys)
                 : statement
-                        .getAll(keys)
+                        .getAll(keys, transaction.buffer()::holds)
                         .thenCompose(values ->
                                 values == null ? later.getAll(keys) : CompletableFuture.completedFuture(values));
     }

@@ -694,6 +694,24 @@ public final class Transaction {
         return locks.lockNew(keys, waitMs);
     }
 
+    /**
+     * Takes the place of {@link #lockNew} for keys from a sequence, if the statement then needs no request. It has buffered
+     * the keys. They are treated like locks that their leader has lost: the next heartbeat requests them, and the commit fails
+     * if another transaction has inserted one.
+     *
+     * @return false if the caller must lock the keys now
+     */
+    public boolean lockNewLater(List<byte[]> keys) {
+        LateStatement statement = late;
+        long timestamp = statement == null ? 0 : statement.arrivedTimestamp();
+        if (timestamp == 0 || !locks.hasRoomFor(keys) || !statement.areAbsentHere(keys)) {
+            return false;
+        }
+        confirmed(statement, timestamp);
+        locks.leaveToHeartbeats(keys);
+        return true;
+    }
+
     // ---- the end ---------------------------------------------------------------------------------------------------
 
     /**

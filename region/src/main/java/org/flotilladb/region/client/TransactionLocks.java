@@ -60,12 +60,10 @@ final class TransactionLocks {
     /** Keys whose locks were requested, whether or not they were granted; without the keys of {@link InsertLocks}. */
     private final TreeSet<byte[]> requested = new TreeSet<>(Arrays::compareUnsigned);
 
+    /** Null until the client sends heartbeats for these locks. */
     private byte[] primary;
     /** The request that the caller waits for, or null. */
     private volatile Attempt pending;
-
-    /** Whether the client sends heartbeats for these locks. */
-    private boolean hasHeartbeats;
 
     /** Null before the first request, and during the upgrade of a cluster. */
     private volatile LockOwner owner;
@@ -193,7 +191,7 @@ final class TransactionLocks {
 
     /** See {@link Transaction#lockNew}. */
     CompletableFuture<InsertLockResult> lockNew(List<byte[]> keys, long waitMs) {
-        if (buffer.insertLocks().size() + keys.size() > MAX_INSERT_LOCKS) {
+        if (!hasRoomFor(keys)) {
             return transaction.getAllCommitted(keys).thenApply(values -> InsertLockResult.of(keys, values));
         }
         Attempt attempt = begin(keys, true, waitMs);
@@ -204,6 +202,19 @@ final class TransactionLocks {
             attempt.values.keySet().forEach(transaction::addReadKey);
             return new InsertLockResult(attempt.values, attempt.foundNewer);
         });
+    }
+
+    boolean hasRoomFor(List<byte[]> newKeys) {
+        return buffer.insertLocks().size() + newKeys.size() <= MAX_INSERT_LOCKS;
+    }
+
+    /** See {@link Transaction#lockNewLater}. */
+    void leaveToHeartbeats(List<byte[]> newKeys) {
+        synchronized (transaction) {
+            startHeartbeats(newKeys.get(0));
+            newKeys.forEach(key -> buffer.lockInserted(key, 0, false));
+        }
+        keeper.lease().renewIfOld();
     }
 
     private Attempt begin(List<byte[]> keys, boolean inserts, long waitMs) {
@@ -372,10 +383,7 @@ final class TransactionLocks {
     }
 
     private RegionRequest.Builder request(Attempt attempt, List<byte[]> part, long forUpdateTs, long waitMs) {
-        if (primary == null) {
-            primary = part.get(0);
-        }
-        startHeartbeats();
+        startHeartbeats(part.get(0));
         attempt.lastPart = part;
         if (!attempt.inserts) {
             requested.addAll(part);
@@ -558,9 +566,9 @@ final class TransactionLocks {
     // ---- while the transaction is open -----------------------------------------------------------------------------
 
     /** Requires the transaction's monitor. */
-    private void startHeartbeats() {
-        if (!hasHeartbeats) {
-            hasHeartbeats = true;
+    private void startHeartbeats(byte[] firstKey) {
+        if (primary == null) {
+            primary = firstKey;
             keeper.keep(transaction.startTs(), this);
             owner = keeper.lease().owner();
         }
@@ -702,7 +710,7 @@ final class TransactionLocks {
     void releaseAll(boolean committed) {
         List<byte[]> keys;
         synchronized (transaction) {
-            if (hasHeartbeats) {
+            if (primary != null) {
                 keeper.ends(transaction.startTs());
             }
             if (committed) {

@@ -67,6 +67,8 @@ class OptimizationFigures {
         compare(Optimization.LATE_TIMESTAMPS, application, update, 1, this::anyId);
         // A single insert has a late timestamp, and so no wait in which it could request its values.
         compare(Optimization.EARLY_VALUES, application, "INSERT INTO ordered (n) VALUES (?)", 10, this::anyId);
+        application.setAutoCommit(false);
+        compare(Optimization.LATER_LOCKS, application, "INSERT INTO ordered (n) VALUES (?)", 1, this::anyId);
         compare(Optimization.BULK_COMMIT, client, "INSERT INTO loaded VALUES (?1, MOD(?1, 100))", 1000, () -> ++lastId);
         compare(Optimization.REMOTE_NEWEST_READS, client, "SELECT n FROM t WHERE id = ?", 1, this::anyId);
         compare(Optimization.ROWS_WITH_ENTRIES, client, "SELECT n FROM t WHERE code = ?", 1, this::anyId);
@@ -193,6 +195,8 @@ class OptimizationFigures {
             try (ResultSet result = statement.getResultSet()) {
                 assertTrue(result.next());
             }
+        } else if (!statement.getConnection().getAutoCommit()) {
+            statement.getConnection().commit();
         }
     }
 }

@@ -98,6 +98,8 @@ final class ComparedRun implements AutoCloseable {
             round();
             if (round == rounds / 3) {
                 changeBesideLongStatement();
+            } else if (round == rounds / 2 && place == ComparedPlace.REPLICA) {
+                insertGeneratedKeys();
             } else if (round == rounds / 2 && place == ComparedPlace.FILE) {
                 reopen(random.nextBoolean() ? "PostgreSQL" : "MySQL");
             } else if (round == rounds * 3 / 4 && place == ComparedPlace.FILE) {
@@ -202,6 +204,18 @@ final class ComparedRun implements AutoCloseable {
             }
             return null;
         });
+    }
+
+    /** Only a node that does not lead locks such keys later, so the grammar alone would reach this too rarely. */
+    private void insertGeneratedKeys() throws Exception {
+        setAutoCommit(false);
+        for (int i = 1; i <= 80; i++) {
+            compare(new Generated(
+                    "INSERT INTO log (id, a, b) VALUES (?, ?, 1 / ?)", Form.WRITE, i % 8 == 0 ? "log" : null));
+            if (i % 8 == 0) {
+                endTransaction(random.nextInt(3) > 0);
+            }
+        }
     }
 
     private void compare(Generated statement) throws Exception {

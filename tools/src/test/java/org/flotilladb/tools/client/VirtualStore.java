@@ -3,6 +3,8 @@ package org.flotilladb.tools.client;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,6 +105,17 @@ final class VirtualStore {
     /** The client of a database in a directory. */
     TransactionClient embeddedClient() {
         return client(request -> false, true, store);
+    }
+
+    /** The client of an application whose node reads its own replicas, and leads nothing. */
+    TransactionClient followerClient() {
+        InvocationHandler follower = (proxy, method, arguments) -> switch (method.getName()) {
+            case "address" -> "follower:1";
+            case "tryTimestamp" -> -1L;
+            default -> method.invoke(store, arguments);
+        };
+        return client(request -> false, true, (LocalNode)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {LocalNode.class}, follower));
     }
 
     private TransactionClient client(Predicate<RegionRequest> last, boolean asyncCommit, LocalNode local) {

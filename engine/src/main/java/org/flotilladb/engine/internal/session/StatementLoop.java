@@ -271,15 +271,16 @@ final class StatementLoop<T> {
             }
             database.keySpace().countRemoteQuery(refusal);
         }
-        attempt.early = onlyPrepares ? null : known.values();
-        if (attempt.early != null) {
-            attempt.early.request(mirror().sequences(), runner.batchItems());
-        }
+
         if (!onlyPrepares && !isUnconfirmed && !runner.runsBatch() && !locksFirst()) {
             attempt.shortcuts = known.shortcuts();
         }
         if (attempt.shortcuts != null) {
             attempt.shortcuts.allow(state(), h2());
+        } else if (!onlyPrepares && known.values() != null) {
+            // A statement with shortcuts does not wait for its timestamp, which may instead arrive with its values.
+            attempt.early = known.values();
+            attempt.early.request(mirror().sequences(), runner.batchItems());
         }
         enterNewestMirror(attempt);
         known = described();

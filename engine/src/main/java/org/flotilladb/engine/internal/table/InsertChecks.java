@@ -294,9 +294,13 @@ public final class InsertChecks {
         TreeSet<byte[]> newKeys = new TreeSet<>(Arrays::compareUnsigned);
         // A batch that owns its transaction needs no locks: after a conflict it runs again row by row.
         boolean locksKeys = state.locksNewKeys() && !commitFindsDuplicates;
+        boolean areGenerated = true;
         for (Check check : checks) {
             if (check.key != null) {
                 (locksKeys ? newKeys : keys).add(check.key);
+                areGenerated &= check.index instanceof RowIndex rows
+                        && rows.mainColumn() >= 0
+                        && given.hasTaken(check.table.getColumns()[rows.mainColumn()], check.row.getKey());
             } else {
                 check.table.references().forEachParent(session, check.row, (parent, rowKey) -> {
                     if (rowKey != null && !transaction.buffers(rowKey)) {
@@ -311,10 +315,9 @@ public final class InsertChecks {
         for (int i = 0; i < list.size(); i++) {
             result.put(list.get(i), values.get(i));
         }
-        if (!newKeys.isEmpty()) {
-            result.putAll(transaction
-                    .lockNew(new ArrayList<>(newKeys), locks.rowWaitMs())
-                    .existing());
+        List<byte[]> unlocked = List.copyOf(newKeys);
+        if (!unlocked.isEmpty() && !Shortcut.LATER_LOCKS.countIf(areGenerated && transaction.lockNewLater(unlocked))) {
+            result.putAll(transaction.lockNew(unlocked, locks.rowWaitMs()).existing());
         }
         return result;
     }

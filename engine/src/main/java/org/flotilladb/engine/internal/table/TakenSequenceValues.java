@@ -107,6 +107,15 @@ public final class TakenSequenceValues {
         }
     }
 
+    /** Returns whether the statement has taken this value of a column from its sequence. */
+    boolean hasTaken(Column column, long value) {
+        Sequence sequence = sequenceOf(column);
+        return ranges.stream()
+                .anyMatch(range -> range.sequence == sequence
+                        && !isAfter(sequence, range.from, value)
+                        && isAfter(sequence, range.to, value));
+    }
+
     /** Returns the sequence whose values a column stores unchanged, or null. */
     private static Sequence sequenceOf(Column column) {
         return column.getSequence() == null

@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.ConfirmRequest;
 import org.flotilladb.proto.EarlyRead;
@@ -34,12 +36,14 @@ public final class LateStatement {
 
     private final RegionClient client;
     private final long catalogEpoch;
+    private final long earlierSequenceRequests;
     private final List<EarlyRead> reads = new ArrayList<>();
     private boolean readsEarly;
 
     public LateStatement(RegionClient client, boolean readsEarly) {
         this.client = client;
         this.catalogEpoch = client.placement().catalogEpoch();
+        this.earlierSequenceRequests = client.placement().sequenceRequests();
         this.readsEarly = readsEarly;
     }
 
@@ -68,18 +72,33 @@ public final class LateStatement {
 
     // ---- early reads -----------------------------------------------------------------------------------------------
 
-    /** The committed values of keys. Completes with null if the caller must read them at the timestamp. */
-    public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
+    /**
+     * The committed values of keys. Completes with null if the caller must read them at the timestamp.
+     *
+     * @param isLocked whether the transaction has locked a key. Its commit then checks the key, so the timestamp need not
+     */
+    public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys, Predicate<byte[]> isLocked) {
         if (!hasRoom(keys.size()) || !areInOneNearRegion(keys)) {
             return CompletableFuture.completedFuture(null);
         }
+        List<Boolean> locked = keys.stream().map(isLocked::test).toList();
         return read(keys.get(0), rows -> values(rows, keys), remote -> remote.getAll(keys))
                 .thenApply(values -> {
                     for (int i = 0; values != null && i < keys.size(); i++) {
-                        add(keys.get(i), values.get(i));
+                        if (!locked.get(i)) {
+                            add(keys.get(i), values.get(i));
+                        }
                     }
                     return values;
                 });
+    }
+
+    /** Whether a replica in this process shows that none of these keys exists now. */
+    public boolean areAbsentHere(List<byte[]> keys) {
+        List<byte[]> values = read(
+                        keys.get(0), rows -> values(rows, keys), remote -> CompletableFuture.completedFuture(null))
+                .join();
+        return values != null && values.stream().allMatch(Objects::isNull);
     }
 
     private static List<byte[]> values(NewestRows rows, List<byte[]> keys) {
@@ -170,6 +189,13 @@ public final class LateStatement {
             }
         }
         return request.build();
+    }
+
+    /** The timestamp that has arrived with the values of a sequence, if it needs no check by a leader. Otherwise 0. */
+    public synchronized long arrivedTimestamp() {
+        long timestamp = client.placement().timestampAfter(earlierSequenceRequests);
+        // The epoch is read second, so that it is at least that of the timestamp.
+        return reads.isEmpty() && client.placement().catalogEpoch() == catalogEpoch ? timestamp : 0;
     }
 
     /** Takes the timestamp with a request of its own. Fails with UNCONFIRMED if the statement would have seen something else. */

@@ -7,6 +7,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AllocateIdsRequest;
 import org.flotilladb.proto.AuditRequest;
@@ -49,6 +50,12 @@ public final class PlacementClient {
 
     private final SpareTimestamps spares;
     private final AtomicInteger wantedSpares = new AtomicInteger();
+
+    /** The timestamp in the response to a request for the values of a sequence, with the number of this request. */
+    private record SequenceTimestamp(long request, long timestamp) {}
+
+    private final AtomicLong sequenceRequests = new AtomicLong();
+    private volatile SequenceTimestamp lastOfSequence = new SequenceTimestamp(0, 0);
 
     /** Callers that requested a timestamp while a request was in flight. They share the next request. */
     private List<CompletableFuture<Long>> queuedCallers = new ArrayList<>();
@@ -180,10 +187,7 @@ public final class PlacementClient {
                 callers.forEach(caller -> caller.completeExceptionally(failure));
                 return;
             }
-            TimestampResponse timestamps = response.getTimestamp();
-            noteEpoch(timestamps.getCatalogEpoch());
-            noteVersion(timestamps.getClusterVersion());
-            updateNodes(timestamps.getStoresVersion());
+            TimestampResponse timestamps = received(response.getTimestamp());
             for (int i = 0; i < spareCount; i++) {
                 spares.add(timestamps.getFirst() + i);
             }
@@ -195,6 +199,13 @@ public final class PlacementClient {
                 callers.get(i).complete(first + i);
             }
         });
+    }
+
+    private TimestampResponse received(TimestampResponse timestamps) {
+        noteEpoch(timestamps.getCatalogEpoch());
+        noteVersion(timestamps.getClusterVersion());
+        updateNodes(timestamps.getStoresVersion());
+        return timestamps;
     }
 
     private synchronized void keepUnused(long timestamp) {
@@ -235,10 +246,27 @@ public final class PlacementClient {
 
     /** Uses the leader's range of a sequence. Needs {@link ClusterVersion#ORDERED_SEQUENCES}. */
     public CompletableFuture<SequenceValuesResponse> sequenceValues(SequenceValuesRequest request) {
-        return call(PlacementRequest.newBuilder()
-                        .setTimestamp(TimestampRequest.newBuilder().setSequence(request))
-                        .build())
-                .thenApply(response -> response.getTimestamp().getSequence());
+        long number = sequenceRequests.incrementAndGet();
+        TimestampRequest.Builder withSpare =
+                TimestampRequest.newBuilder().setCount(2).setSequence(request);
+        return call(PlacementRequest.newBuilder().setTimestamp(withSpare).build())
+                .thenApply(response -> {
+                    TimestampResponse timestamps = received(response.getTimestamp());
+                    spares.add(timestamps.getFirst());
+                    lastOfSequence = new SequenceTimestamp(number, timestamps.getFirst() + 1);
+                    return timestamps.getSequence();
+                });
+    }
+
+    /** How often {@link #sequenceValues} has been called. */
+    public long sequenceRequests() {
+        return sequenceRequests.get();
+    }
+
+    /** The timestamp that a later call of {@link #sequenceValues} has received, or 0. Other transactions may read at it, too. */
+    public long timestampAfter(long earlierRequests) {
+        SequenceTimestamp last = lastOfSequence;
+        return last.request > earlierRequests ? last.timestamp : 0;
     }
 
     /** Allocates {@code count} consecutive unique ids and returns the first. */
