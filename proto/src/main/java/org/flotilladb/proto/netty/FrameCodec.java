@@ -1,16 +1,19 @@
 package org.flotilladb.proto.netty;
 
-import com.google.protobuf.CodedOutputStream;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufOutputStream;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.EncoderException;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import io.netty.handler.codec.MessageToByteEncoder;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteOrder;
@@ -95,13 +98,14 @@ final class FrameCodec {
 
     /** Writes what {@link #read} parses. */
     static void write(Frame frame, ByteBuf out) throws IOException {
-        int size = frame.envelope().getSerializedSize();
         out.writeLong(frame.id());
-        out.ensureWritable(size);
-        CodedOutputStream stream = CodedOutputStream.newInstance(out.nioBuffer(out.writerIndex(), size));
-        frame.envelope().writeTo(stream);
-        stream.flush();
-        out.writerIndex(out.writerIndex() + size);
+        // protobuf fills an array with a fraction of the code that it runs for a direct buffer. A large frame is not
+        // copied.
+        if (frame.envelope().getSerializedSize() <= MAX_DIRECT_BYTES) {
+            out.writeBytes(frame.envelope().toByteArray());
+        } else {
+            frame.envelope().writeTo(new ByteBufOutputStream(out));
+        }
     }
 
     /** The JDK encrypts arrays, and would first copy a direct buffer into one. */
@@ -109,6 +113,21 @@ final class FrameCodec {
         return context.pipeline().get(SslHandler.class) == null
                 ? context.alloc().ioBuffer(sizeBytes)
                 : context.alloc().heapBuffer(sizeBytes);
+    }
+
+    /** Receives the frames of the decoder. In Netty's own base class, the JIT compiler would inline all that a frame causes. */
+    abstract static class FrameReader extends ChannelInboundHandlerAdapter {
+        /** The buffer is released after the call. */
+        abstract void read(ChannelHandlerContext context, ByteBuf buffer) throws IOException;
+
+        @Override
+        public final void channelRead(ChannelHandlerContext context, Object frame) throws IOException {
+            try {
+                read(context, (ByteBuf) frame);
+            } finally {
+                ReferenceCountUtil.release(frame);
+            }
+        }
     }
 
     /** Splits the stream into frames. Rejects a length above the limit before it buffers the frame. */
@@ -138,26 +157,28 @@ final class FrameCodec {
         }
     }
 
-    private static final class Encoder extends MessageToByteEncoder<Frame> {
-        Encoder() {
-            super(Frame.class, true);
+    private static final class Encoder extends ChannelOutboundHandlerAdapter {
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            context.write(message instanceof Frame frame ? encode(context, frame) : message, promise);
         }
 
         /** Rejects an envelope that is too large before memory is allocated. The write then fails with this exception. */
-        @Override
-        protected ByteBuf allocateBuffer(ChannelHandlerContext context, Frame frame, boolean preferDirect)
-                throws IOException {
+        private static ByteBuf encode(ChannelHandlerContext context, Frame frame) {
             int size = frame.envelope().getSerializedSize();
             if (size > MAX_ENVELOPE_BYTES) {
-                throw new IOException("a message of " + size + " bytes is above the limit of " + MAX_ENVELOPE_BYTES);
+                throw new EncoderException(
+                        "a message of " + size + " bytes is above the limit of " + MAX_ENVELOPE_BYTES);
             }
-            return allocate(context, LENGTH_BYTES + ID_BYTES + size);
-        }
-
-        @Override
-        protected void encode(ChannelHandlerContext context, Frame frame, ByteBuf out) throws IOException {
-            out.writeInt(ID_BYTES + frame.envelope().getSerializedSize());
-            FrameCodec.write(frame, out);
+            ByteBuf out = null;
+            try {
+                out = allocate(context, LENGTH_BYTES + ID_BYTES + size);
+                FrameCodec.write(frame, out.writeInt(ID_BYTES + size));
+                return out;
+            } catch (IOException | RuntimeException | Error e) {
+                ReferenceCountUtil.release(out);
+                throw new EncoderException(e);
+            }
         }
     }
 }

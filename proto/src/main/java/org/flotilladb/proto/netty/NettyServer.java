@@ -10,7 +10,6 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
-import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -204,7 +203,7 @@ public final class NettyServer implements AutoCloseable {
     }
 
     /** One connection. Its methods run on the event loop of the connection, except for the responders, which any thread may call. */
-    private static final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
+    private static final class Connection extends FrameCodec.FrameReader {
         private final HandshakePolicy policy;
         private final ServerLogin login;
         private MessageHandler handler;
@@ -262,7 +261,7 @@ public final class NettyServer implements AutoCloseable {
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
+        void read(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
             long sizeBytes = buffer.readableBytes();
             Frame frame = FrameCodec.read(buffer);
             if (remote == null) {

@@ -2,7 +2,6 @@ package org.flotilladb.proto.netty;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Shakes hands with a node, logs in, and then receives its responses. Runs on the event loop of the connection. */
-final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
+final class ResponseReader extends FrameCodec.FrameReader {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseReader.class);
     private static final long HANDSHAKE_TIMEOUT_MS = 5000;
 
@@ -68,7 +67,7 @@ final class ResponseReader extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     @Override
-    protected void channelRead0(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
+    void read(ChannelHandlerContext context, ByteBuf buffer) throws IOException {
         Frame frame = FrameCodec.read(buffer);
         if (!welcome) {
             hasReceivedFrame = true;

@@ -155,14 +155,18 @@ public final class LeaseClock {
 
     /** A lease with this start and end. */
     public Lease from(long startNs, long untilNs) {
-        for (long i = notes - 1; i >= 0 && i >= notes - NOTES; i--) {
-            int at = (int) (i % NOTES);
-            if (notedNs[at] <= startNs) {
-                return new Lease(untilNs, notedNs[at], notedAheadNs[at]);
+        int found = -1;
+        for (long low = Math.max(0, notes - NOTES), high = notes - 1; low <= high; ) {
+            long middle = (low + high) >>> 1;
+            if (notedNs[(int) (middle % NOTES)] <= startNs) {
+                found = (int) (middle % NOTES);
+                low = middle + 1;
+            } else {
+                high = middle - 1;
             }
         }
-        // The lease started before the oldest note, so it ended long ago.
-        return Lease.NONE;
+        // A lease that started before the oldest note has ended long ago.
+        return found < 0 ? Lease.NONE : new Lease(untilNs, notedNs[found], notedAheadNs[found]);
     }
 
     /** The two clocks at one moment. */

@@ -54,8 +54,9 @@ public final class KeyTree<V> {
 
         private static long head(byte[] key, int from) {
             long head = 0;
-            for (int i = from; i < from + Long.BYTES; i++) {
-                head = head << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
+            for (int i = from, shift = Long.SIZE; i < key.length && shift > 0; i++) {
+                shift -= Byte.SIZE;
+                head |= (key[i] & 0xffL) << shift;
             }
             return head ^ Long.MIN_VALUE;
         }
