@@ -8,6 +8,10 @@ import java.util.concurrent.CompletableFuture;
  * not block.
  */
 public interface MessageTransport extends AutoCloseable {
+    /** Each node answers this request at once, to each user. The content of the response means nothing. */
+    Envelope PRESENCE_REQUEST = Envelope.newBuilder()
+            .setStatusRequest(NodeStatusRequest.newBuilder().setOnlyPresence(true))
+            .build();
 
     /** Sends a message without a response. It may be lost, duplicated or reordered. It is dropped if the queue is full. */
     void send(String address, Envelope message);

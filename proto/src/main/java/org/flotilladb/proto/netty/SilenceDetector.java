@@ -6,8 +6,7 @@ import io.netty.channel.ChannelPromise;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.flotilladb.proto.Envelope;
-import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.netty.FrameCodec.Frame;
 
 /**
@@ -24,10 +23,6 @@ final class SilenceDetector extends ChannelDuplexHandler {
 
     /** A stall should end within 5 s, and a session that moves to a cold node needs more than a second of them. */
     static final int SILENT_TICKS = 13;
-
-    private static final Envelope PROBE = Envelope.newBuilder()
-            .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-            .build();
 
     private final long probeId;
     private final BooleanSupplier isIdle;
@@ -87,7 +82,8 @@ final class SilenceDetector extends ChannelDuplexHandler {
                 // Through the whole pipeline, because this handler sees only bytes.
                 context.channel()
                         .writeAndFlush(
-                                new Frame(probeId, PROBE), context.channel().voidPromise());
+                                new Frame(probeId, MessageTransport.PRESENCE_REQUEST),
+                                context.channel().voidPromise());
             }
         }
     }

@@ -747,7 +747,11 @@ public final class ServerNode implements AutoCloseable {
         public void onRequest(Envelope request, BooleanSupplier isConnected, Responder responder) {
             if (request.hasStatusRequest()) {
                 responder.respond(
-                        Envelope.newBuilder().setStatusResponse(status()).build());
+                        request.getStatusRequest().getOnlyPresence()
+                                ? request
+                                : Envelope.newBuilder()
+                                        .setStatusResponse(status())
+                                        .build());
             } else if (request.hasSessionRequest()) {
                 ownSessions.receive(request.getSessionRequest(), responder);
             } else if (request.getPlacementRequest().hasAudit()) {

@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.NodeStatusRequest;
 
 /**
  * Finds the other nodes that do not answer, for messages to the user. It uses the node's own connections: a node that rejects
@@ -16,9 +15,6 @@ import org.flotilladb.proto.NodeStatusRequest;
  */
 public final class MissingNodes {
     private static final long TIMEOUT_MS = 2000;
-    private static final Envelope STATUS_REQUEST = Envelope.newBuilder()
-            .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-            .build();
 
     private final MessageTransport transport;
     private final Supplier<Collection<String>> others;
@@ -72,21 +68,22 @@ public final class MissingNodes {
     /** Completes with the reason why there is no answer; empty if there is one. */
     private CompletableFuture<String> ask(String address) {
         CompletableFuture<String> answer = new CompletableFuture<>();
-        transport.request(address, STATUS_REQUEST, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                answer.complete("");
-            }
+        transport.request(
+                address, MessageTransport.PRESENCE_REQUEST, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
+                    @Override
+                    public void onResponse(Envelope response) {
+                        answer.complete("");
+                    }
 
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                answer.complete(failure.message()
-                        .replace("no connection to " + address + ": ", "")
-                        .replace("no answer from " + address, "no answer")
-                        .replace("The node at " + address + " rejects this one: ", "rejects this node: ")
-                        .replaceAll("\\.$", ""));
-            }
-        });
+                    @Override
+                    public void onFailure(MessageTransport.Failure failure) {
+                        answer.complete(failure.message()
+                                .replace("no connection to " + address + ": ", "")
+                                .replace("no answer from " + address, "no answer")
+                                .replace("The node at " + address + " rejects this one: ", "rejects this node: ")
+                                .replaceAll("\\.$", ""));
+                    }
+                });
         return answer;
     }
 }
