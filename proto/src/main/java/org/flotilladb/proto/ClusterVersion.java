@@ -70,6 +70,9 @@ public final class ClusterVersion {
     /** Requests between nodes about the place of backups, and about the last backup. */
     public static final int NODE_BACKUPS = 7;
 
+    /** Heartbeats that say whether a Store has started recently. */
+    public static final int WARM_UP = 7;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 7;
 

@@ -10,6 +10,9 @@ final class LoadMeter {
     /** The loop uses one processor at a time. With so many waiting inputs it is saturated, however many others are idle. */
     private static final int SATURATING_INPUTS = 32;
 
+    /** With few processors, the start of an application and its compilers take most of them for about this time. */
+    private static final long WARM_UP_NS = 60_000_000_000L;
+
     /** The median of the last three values ignores a single burst or stall. */
     private static final class Median {
         private int older;
@@ -29,13 +32,19 @@ final class LoadMeter {
     private final Median own = new Median();
     private final Median led = new Median();
     private final Median busy = new Median();
+    private final long openedNs;
     private long ledBefore;
     private long measuredNs;
 
     LoadMeter(Clock clock, IntSupplier processorPercent) {
         this.clock = clock;
         this.processorPercent = processorPercent;
-        this.measuredNs = clock.nanoTime();
+        this.openedNs = clock.nanoTime();
+        this.measuredNs = openedNs;
+    }
+
+    boolean isWarmingUp() {
+        return measuredNs - openedNs < WARM_UP_NS;
     }
 
     void countOwnCommit() {

@@ -464,6 +464,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         if (clusterVersion() >= ClusterVersion.WRITE_SOURCES) {
             heartbeat.setLoad(load).setLeadersSpread(leadersSpread);
         }
+        heartbeat.setWarmingUp(clusterVersion() >= ClusterVersion.WARM_UP && meter.isWarmingUp());
         if (settings.capacityBytes() > 0) {
             heartbeat
                     .setCapacityBytes(settings.capacityBytes())

@@ -2,6 +2,7 @@ package org.flotilladb.region.store.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.region.runtime.ManualClock;
@@ -22,6 +23,15 @@ class LoadMeterTest {
         assertEquals(0, nextSecond(100, 0).getLedCommitsPerSecond());
         assertEquals(100, nextSecond(200, 0).getLedCommitsPerSecond());
         assertEquals(100, nextSecond(200, 0).getLedCommitsPerSecond());
+    }
+
+    @Test
+    void storeWarmsUpForAMinute() {
+        for (int second = 0; second < 60; second++) {
+            assertTrue(meter.isWarmingUp());
+            nextSecond(0, 0);
+        }
+        assertFalse(meter.isWarmingUp());
     }
 
     @Test

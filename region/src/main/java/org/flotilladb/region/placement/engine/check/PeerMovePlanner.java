@@ -96,7 +96,7 @@ public final class PeerMovePlanner {
     }
 
     /**
-     * The voter that should become the leader instead of the peer on {@code except}: one on a Store with a fast disk and the
+     * The voter that should become the leader instead of the peer on {@code except}: one on a warm Store with a fast disk and the
      * most leaders, or the fewest while leaders are spread. Null if there is none.
      */
     Peer nextLeader(RegionView region, long except) {
@@ -115,11 +115,10 @@ public final class PeerMovePlanner {
     }
 
     private boolean leadsBetter(long storeId, long otherId) {
-        boolean isSlow = cluster.store(storeId).last().getDiskSlow();
-        boolean isOtherSlow = cluster.store(otherId).last().getDiskSlow();
+        boolean attracts = cluster.attractsLeaders(cluster.store(storeId));
         int more = operators.outlook().leaders(storeId) - operators.outlook().leaders(otherId);
         boolean fitsBetter = cluster.areLeadersSpread() ? more < 0 : more > 0;
-        return isSlow == isOtherSlow ? fitsBetter : isOtherSlow;
+        return attracts == cluster.attractsLeaders(cluster.store(otherId)) ? fitsBetter : attracts;
     }
 
     /** The steps that add a voter, or null if no IDs are available. */

@@ -190,8 +190,14 @@ public final class ClusterView {
         return store != null && store.state() == StoreState.STORE_UP && isConnected(store) && !store.isWitness();
     }
 
-    /** Whether leaders are moved to this Store to balance the cluster. */
+    /** Whether leaders are moved to this Store by choice. A Store that warms up gets them only if all others do, too. */
     public boolean attractsLeaders(StoreView store) {
+        return isFit(store)
+                && (!store.last().getWarmingUp()
+                        || stores().stream().allMatch(other -> other.last().getWarmingUp() || !isFit(other)));
+    }
+
+    private boolean isFit(StoreView store) {
         return acceptsLeaders(store) && !store.last().getDiskSlow();
     }
 

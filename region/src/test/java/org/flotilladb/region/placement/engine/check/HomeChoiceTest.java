@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.flotilladb.proto.EphemeralLabel;
 import org.flotilladb.proto.Peer;
@@ -121,6 +122,25 @@ class HomeChoiceTest {
         load(2).setOwnCommitsPerSecond(200);
         assertEquals(1, run(30));
         assertEquals(3, home);
+    }
+
+    @Test
+    void storeThatHasJoinedBecomesTheHomeOnlyWhenItIsWarm() {
+        heartbeats[2].setWarmingUp(true);
+        load(2).setOwnCommitsPerSecond(400);
+        assertEquals(0, run(30));
+
+        heartbeats[2].setWarmingUp(false);
+        assertEquals(1, run(10));
+        assertEquals(2, home);
+    }
+
+    @Test
+    void storesThatWarmUpTogetherFollowTheWrites() {
+        IntStream.rangeClosed(1, 4).forEach(id -> heartbeats[id].setWarmingUp(true));
+        load(2).setOwnCommitsPerSecond(400);
+        assertEquals(1, run(10));
+        assertEquals(2, choices[home].gathersAt().id());
     }
 
     @Test
