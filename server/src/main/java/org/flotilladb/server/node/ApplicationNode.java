@@ -117,6 +117,7 @@ final class ApplicationNode implements EmbeddedNode {
             throw new SQLException("OPERATION_TIMEOUT_MS must be above 0, it is " + operationTimeoutMs + ".", "08001");
         }
         awaitCluster(clients.connect(addresses(), startTimeoutMs), startTimeoutMs);
+        InliningLimit.request();
         TransactionClient client = clients.connect(addresses(), operationTimeoutMs);
         client.named(ClusterKeySpaces.thisProcess());
         return clients.keySpace(client, this::closed);

@@ -1,0 +1,108 @@
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.objectweb.asm.ClassReader;
+
+/**
+ * Writes the list for InliningLimit: the methods on the paths of statements that are too large to be worth inlining. A
+ * compiler directive can name methods, but no size. It reads the classes of its own class path, and writes one file.
+ */
+final class ListLargeMethods {
+    /** In bytes of bytecode. The JVM itself inlines no method above the upper limit, its FreqInlineSize. */
+    private static final int MAX_INLINED_BYTES = 35;
+
+    private static final int MAX_LISTED_BYTES = 325;
+
+    /** The compiler searches the list at each call that it compiles, so it has only code that each statement or commit may run. */
+    private static final Pattern CLASSES = Pattern.compile(String.join(
+            "|",
+            "org/flotilladb/driver/(jdbc|keyspace)/.*",
+            "org/flotilladb/engine/internal/(activity|catalog|h2|sequence|session|table|txn)/.*",
+            "org/flotilladb/engine/internal/pushdown/(PushdownCursor|ScanPushdown|SearchPlan)",
+            "org/flotilladb/region/(client|group|runtime|storage/rocksdb)/.*",
+            "org/flotilladb/region/placement/(PlacementGroup|Timestamp|SequenceRanges)[^/]*",
+            "org/flotilladb/region/store/((blocks|cluster|common|host|mvcc|read|replica|txn)/)?[^/]*",
+            "org/flotilladb/raft/.*",
+            "org/flotilladb/proto/netty/[^/]*",
+            "org/flotilladb/proto/(Envelope|Raft|Group|Region(Request|Response|Entry|Epoch)|Context|Lock(Keys|Owner|Grant)|Prewrite"
+                    + "|Commit|Mutation|Fence|Late|Early|Row|Timestamp|Sequence|Placement(Request|Response)|MessageGroup|Key)[^/]*",
+            "org/h2/(command/Command|command/Prepared|engine/SessionLocal|jdbc/Jdbc(Connection|Statement|Prepared))[^/]*",
+            "org/h2/(command/(query/(Query|Select)|dml/(Insert|Update|Delete|SetClauseList))|mvstore/tx/|result/LocalResult)[^/]*",
+            "org/h2/(mvstore/MVMap|table/TableFilter|table/Table|index/IndexCursor)",
+            "io/netty/channel/(nio/|socket/nio/)?(Abstract|ChannelOutboundBuffer|DefaultChannelPipeline|Nio)[^/]*",
+            "io/netty/(buffer/Adaptive|handler/codec/(ByteToMessage|MessageToByte|LengthFieldBased)|util/concurrent/DefaultPromise)[^/]*",
+            "com/google/protobuf/(CodedInputStream.ArrayDecoder|CodedOutputStream.ArrayEncoder|SingleFieldBuilder|AbstractParser)",
+            "java/util/(TreeMap|HashMap|LinkedHashMap|stream/AbstractPipeline)",
+            "java/util/concurrent/(CompletableFuture|Concurrent(HashMap|SkipListMap|LinkedQueue)|ScheduledThreadPoolExecutor)[^/]*",
+            "java/lang/ThreadLocal.ThreadLocalMap",
+            "sun/nio/ch/(SocketChannelImpl|IOUtil)"));
+
+    private static final Set<String> METHODS = new TreeSet<>();
+
+    public static void main(String[] arguments) throws IOException {
+        addClasses(FileSystems.getFileSystem(URI.create("jrt:/")).getPath("/modules/java.base"));
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            if (entry.endsWith(".jar")) {
+                try (FileSystem jar = FileSystems.newFileSystem(Path.of(entry))) {
+                    addClasses(jar.getPath("/"));
+                }
+            } else {
+                addClasses(Path.of(entry));
+            }
+        }
+        Files.writeString(
+                Path.of(arguments[0]),
+                String.join("\n", METHODS)
+                        .replace("org/h2/", "{h2}")
+                        .replace("io/netty/", "{netty}")
+                        .replace("com/google/protobuf/", "{protobuf}"));
+    }
+
+    private static void addClasses(Path root) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : (Iterable<Path>) files::iterator) {
+                String name = root.relativize(file).toString().replace(File.separatorChar, '/');
+                if (name.endsWith(".class")
+                        && CLASSES.matcher(name).region(0, name.lastIndexOf('.')).matches()) {
+                    addMethods(Files.readAllBytes(file));
+                }
+            }
+        }
+    }
+
+    /** ASM's visitors do not report the size of a method, so this follows the class file as in section 4.1 of the JVM's specification. */
+    private static void addMethods(byte[] classFile) {
+        // ASM refuses the version of a newer JDK, although these parts of the format have never changed.
+        classFile[6] = 0;
+        classFile[7] = 61;
+        ClassReader reader = new ClassReader(classFile);
+        char[] buffer = new char[reader.getMaxStringLength()];
+        int at = reader.header + 8 + 2 * reader.readUnsignedShort(reader.header + 6);
+        // First the fields, which have no code, then the methods.
+        for (int part = 0; part < 2; part++) {
+            int members = reader.readUnsignedShort(at);
+            for (at += 2; members > 0; members--) {
+                String name = reader.readUTF8(at + 2, buffer);
+                int attributes = reader.readUnsignedShort(at + 6);
+                for (at += 8; attributes > 0; attributes--, at += 6 + reader.readInt(at + 2)) {
+                    int sizeBytes = reader.readUTF8(at, buffer).equals("Code") ? reader.readInt(at + 10) : 0;
+                    if (sizeBytes > MAX_INLINED_BYTES && sizeBytes <= MAX_LISTED_BYTES && !isRare(name)) {
+                        METHODS.add(reader.getClassName() + "." + name);
+                    }
+                }
+            }
+        }
+    }
+
+    private static boolean isRare(String method) {
+        return Set.of("<clinit>", "toString", "hashCode", "clear").contains(method);
+    }
+}
