@@ -15,4 +15,4 @@ RUN java -Xshare:dump \
  && rm -r /tmp/training \
  && install -d -o 10001 -g 10001 data
 USER 10001:10001
-ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000", "-XX:SharedArchiveFile=classes.jsa", "-jar", "ships-log.jar"]
+ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:SharedArchiveFile=classes.jsa", "-jar", "ships-log.jar"]

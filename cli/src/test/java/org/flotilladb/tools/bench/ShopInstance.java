@@ -1,0 +1,201 @@
+package org.flotilladb.tools.bench;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.Histogram;
+
+/**
+ * An instance of the application of {@link ApplicationBenchmark}. It has five connections, and prepares each statement for each use. A line
+ * of its input names a {@link Phase} and its seconds, and the answer has the latencies of the reads and of the writes.
+ */
+public final class ShopInstance {
+    static final String ANSWER = "latencies ";
+
+    private static final int CONNECTIONS = 5;
+    private static final int CUSTOMERS = 100_000;
+    private static final int CUSTOMERS_IN_TOWN = 10;
+
+    /** The mean pause between the requests of a connection, for 100 requests a second at this instance. */
+    private static final double MEAN_PAUSE_NS = CONNECTIONS * 1e7;
+
+    private enum Phase {
+        LOAD,
+        /** Requests arrive at random times, whether or not the earlier ones have ended. One in five is an order, the others are pages. */
+        MIXED,
+        PAGES,
+        UPDATES,
+        ORDERS
+    }
+
+    private final Connection connection;
+    private final SplittableRandom random = new SplittableRandom();
+    private final Histogram reads = new Histogram(2);
+    private final Histogram writes = new Histogram(2);
+
+    private ShopInstance(Connection connection) {
+        this.connection = connection;
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        List<ShopInstance> users = new ArrayList<>();
+        while (users.size() < CONNECTIONS) {
+            users.add(new ShopInstance(DriverManager.getConnection(arguments[0])));
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        try {
+            for (String line = answer(users, input); line != null; line = answer(users, input)) {
+                String[] words = line.split(" ", -1);
+                Phase phase = Phase.valueOf(words[0]);
+                if (phase == Phase.LOAD) {
+                    users.get(0).load();
+                }
+                long endNs = System.nanoTime() + Long.parseLong(words[1]) * 1_000_000_000L;
+                List<Callable<Void>> work = users.stream()
+                        .map(user -> (Callable<Void>) () -> user.run(phase, endNs))
+                        .toList();
+                for (Future<Void> done : threads.invokeAll(work)) {
+                    done.get();
+                }
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    /** Prints the latencies since the last answer, and returns the next command. */
+    private static String answer(List<ShopInstance> users, BufferedReader input) throws IOException {
+        System.out.println(ANSWER + drain(users.stream().map(user -> user.reads).toList()) + " "
+                + drain(users.stream().map(user -> user.writes).toList()));
+        return input.readLine();
+    }
+
+    private static String drain(List<Histogram> parts) {
+        Histogram all = new Histogram(2);
+        parts.forEach(all::add);
+        parts.forEach(Histogram::reset);
+        ByteBuffer bytes = ByteBuffer.allocate(all.getNeededByteBufferCapacity());
+        int length = all.encodeIntoByteBuffer(bytes);
+        return Base64.getEncoder().encodeToString(Arrays.copyOf(bytes.array(), length));
+    }
+
+    private Void run(Phase phase, long endNs) throws SQLException {
+        for (long dueNs = next(phase, System.nanoTime()); dueNs - endNs < 0; dueNs = next(phase, dueNs)) {
+            for (long leftNs = dueNs - System.nanoTime(); leftNs > 0; leftNs = dueNs - System.nanoTime()) {
+                LockSupport.parkNanos(leftNs);
+            }
+            Phase kind = phase != Phase.MIXED ? phase : random.nextInt(5) == 0 ? Phase.ORDERS : Phase.PAGES;
+            switch (kind) {
+                case PAGES -> showPage();
+                case UPDATES -> credit(random.nextInt(CUSTOMERS), 1);
+                default -> placeOrder();
+            }
+            (kind == Phase.PAGES ? reads : writes).recordValue((System.nanoTime() - dueNs) / 1000);
+        }
+        return null;
+    }
+
+    private long next(Phase phase, long lastDueNs) {
+        return phase == Phase.MIXED ? lastDueNs + (long) (random.nextExponential() * MEAN_PAUSE_NS) : System.nanoTime();
+    }
+
+    /** Five customers by key, and those of a town by an index. */
+    private void showPage() throws SQLException {
+        for (int i = 0; i < 5; i++) {
+            read("SELECT address, credit FROM customers WHERE id = ?", random.nextInt(CUSTOMERS), 1);
+        }
+        read(
+                "SELECT address, credit FROM customers WHERE town = ?",
+                random.nextInt(CUSTOMERS / CUSTOMERS_IN_TOWN),
+                CUSTOMERS_IN_TOWN);
+    }
+
+    private void read(String sql, int key, int expectedRows) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(sql)) {
+            query.setInt(1, key);
+            int found = 0;
+            for (ResultSet rows = query.executeQuery(); rows.next(); ) {
+                found += rows.getString(1).isEmpty() ? 0 : 1;
+            }
+            require(found == expectedRows, sql);
+        }
+    }
+
+    /** All orders lock their customers in ascending order, so none has a deadlock. */
+    private void placeOrder() throws SQLException {
+        int buyer = random.nextInt(CUSTOMERS / 2);
+        connection.setAutoCommit(false);
+        credit(buyer, -10);
+        credit(random.nextInt(CUSTOMERS / 2, CUSTOMERS), 10);
+        String sql = "INSERT INTO purchases (buyer, price) VALUES (?, 10)";
+        try (PreparedStatement insert = connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS)) {
+            insert.setInt(1, buyer);
+            require(insert.executeUpdate() == 1 && insert.getGeneratedKeys().next(), sql);
+        }
+        connection.commit();
+        connection.setAutoCommit(true);
+    }
+
+    private void credit(int customer, int amount) throws SQLException {
+        String sql = "UPDATE customers SET credit = credit + ? WHERE id = ?";
+        try (PreparedStatement update = connection.prepareStatement(sql)) {
+            update.setInt(1, amount);
+            update.setInt(2, customer);
+            require(update.executeUpdate() == 1, sql);
+        }
+    }
+
+    private static void require(boolean isRight, String sql) {
+        if (!isRight) {
+            throw new IllegalStateException("wrong result of " + sql);
+        }
+    }
+
+    private void load() throws SQLException {
+        execute(
+                "DROP TABLE IF EXISTS purchases",
+                "DROP TABLE IF EXISTS customers",
+                "CREATE TABLE customers (id INT PRIMARY KEY, town INT, credit BIGINT, address VARCHAR(100))",
+                "CREATE INDEX customers_by_town ON customers (town)",
+                "CREATE TABLE purchases (id BIGINT GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY, buyer INT REFERENCES customers (id), price INT)");
+        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO customers VALUES (?, ?, 0, ?)")) {
+            for (int id = 0; id < CUSTOMERS; ) {
+                for (int end = id + 1000; id < end; id++) {
+                    insert.setInt(1, id);
+                    insert.setInt(2, id % (CUSTOMERS / CUSTOMERS_IN_TOWN));
+                    insert.setString(3, id + " Harbor Street".repeat(5));
+                    insert.addBatch();
+                }
+                insert.executeBatch();
+            }
+        }
+        execute("ANALYZE");
+    }
+
+    private void execute(String... statements) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            for (String sql : statements) {
+                statement.execute(sql);
+            }
+        }
+    }
+}
