@@ -13,6 +13,11 @@ public interface MessageTransport extends AutoCloseable {
             .setStatusRequest(NodeStatusRequest.newBuilder().setOnlyPresence(true))
             .build();
 
+    /** Asks a node for its whole status. */
+    Envelope STATUS_REQUEST = Envelope.newBuilder()
+            .setStatusRequest(NodeStatusRequest.getDefaultInstance())
+            .build();
+
     /** Sends a message without a response. It may be lost, duplicated or reordered. It is dropped if the queue is full. */
     void send(String address, Envelope message);
 

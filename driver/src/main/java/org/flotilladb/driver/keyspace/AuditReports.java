@@ -1,9 +1,7 @@
 package org.flotilladb.driver.keyspace;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -54,15 +52,8 @@ final class AuditReports {
     }
 
     private static boolean isConfirmed(CompletableFuture<?> response) {
-        try {
-            response.get(WAIT_MS, TimeUnit.MILLISECONDS);
-            return true;
-        } catch (ExecutionException | TimeoutException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WAIT_MS);
+        return NodeReports.awaitOr(response.handle((done, failure) -> failure == null), false, deadlineNs);
     }
 
     /** The statement in one line, without comments, and with {@code ?} for each text literal and password. */

@@ -1,5 +1,6 @@
 package org.flotilladb.driver.keyspace;
 
+import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -28,6 +29,17 @@ public final class BlockingCalls {
     /** Waits for the response of a request that can be cancelled. */
     public static <T> T await(CompletableFuture<T> response) {
         return await(response, false);
+    }
+
+    /** Like {@link #await(CompletableFuture)}, with the errors of JDBC. */
+    public static <T> T awaitSql(CompletableFuture<T> response) throws SQLException {
+        try {
+            return await(response);
+        } catch (DbException e) {
+            throw e.getSQLException();
+        } catch (KeySpaceException e) {
+            throw e.toSqlException();
+        }
     }
 
     /**

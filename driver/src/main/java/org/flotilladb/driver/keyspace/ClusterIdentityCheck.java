@@ -7,9 +7,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.region.runtime.Scheduler;
 
 /**
@@ -48,36 +46,26 @@ final class ClusterIdentityCheck {
     static ClusterIdentityCheck ask(
             MessageTransport transport, Scheduler scheduler, List<String> hosts, long operationTimeoutMs) {
         long timeoutMs = Math.min(MAX_TIMEOUT_MS, operationTimeoutMs);
-        Envelope request = Envelope.newBuilder()
-                .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-                .build();
         ClusterIdentityCheck check = new ClusterIdentityCheck();
         int majority = hosts.size() / 2 + 1;
         CompletableFuture<?>[] answers = new CompletableFuture<?>[hosts.size()];
         for (int i = 0; i < answers.length; i++) {
-            CompletableFuture<Void> answer = new CompletableFuture<>();
-            answers[i] = answer;
-            transport.request(hosts.get(i), request, timeoutMs, new MessageTransport.ResponseHandler() {
-                @Override
-                public void onResponse(Envelope response) {
-                    answer.complete(null);
-                    if (check.answered.incrementAndGet() == majority) {
-                        scheduler.schedule(OTHER_HOSTS_NS, () -> check.enough.complete(null));
-                    }
-                }
-
-                @Override
-                public void onFailure(MessageTransport.Failure failure) {
-                    if (failure.kind() == MessageTransport.Failure.Kind.OTHER_CLUSTER) {
-                        check.conflict.complete(failure.message());
-                    } else if (failure.kind() == MessageTransport.Failure.Kind.NOT_AUTHENTICATED) {
-                        check.rejections.add(failure.message());
-                    }
-                    answer.complete(null);
-                }
-            });
+            answers[i] = transport
+                    .ask(hosts.get(i), MessageTransport.STATUS_REQUEST, timeoutMs)
+                    .thenAccept(reply -> {
+                        MessageTransport.Failure failure = reply.failure();
+                        if (failure == null) {
+                            if (check.answered.incrementAndGet() == majority) {
+                                scheduler.schedule(OTHER_HOSTS_NS, () -> check.enough.complete(null));
+                            }
+                        } else if (failure.kind() == MessageTransport.Failure.Kind.OTHER_CLUSTER) {
+                            check.conflict.complete(failure.message());
+                        } else if (failure.kind() == MessageTransport.Failure.Kind.NOT_AUTHENTICATED) {
+                            check.rejections.add(failure.message());
+                        }
+                    });
         }
-        CompletableFuture.allOf(answers).thenRun(() -> check.enough.complete(null));
+        CompletableFuture.allOf(answers).whenComplete((all, thrown) -> check.enough.complete(null));
         return check;
     }
 

@@ -18,9 +18,8 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.ClusterInfoRequest;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.netty.ClientHandshake;
@@ -192,30 +191,23 @@ public final class ClusterKeySpaces {
 
     /** Returns the status of each node. */
     public static List<NodeCounter> status(MessageTransport transport, List<String> hosts, Predicate<String> isMember) {
-        Envelope request = Envelope.newBuilder()
-                .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-                .build();
         // A node may also answer for the name of the whole cluster.
         record Answer(String node, List<NodeCounter> lines) {}
         List<CompletableFuture<Answer>> answers = new ArrayList<>();
         for (String host : hosts) {
-            CompletableFuture<Answer> answer = new CompletableFuture<>();
-            answers.add(answer);
-            transport.request(host, request, STATUS_TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-                @Override
-                public void onResponse(Envelope response) {
-                    long storeId = response.getStatusResponse().getStoreId();
-                    answer.complete(new Answer(
-                            storeId == 0 ? host : "" + storeId, NodeStatusRows.of(host, response.getStatusResponse())));
-                }
-
-                @Override
-                public void onFailure(MessageTransport.Failure failure) {
-                    NodeCounter line =
-                            new NodeCounter(host, "unreachable", NodeReports.reason(host, failure.message()));
-                    answer.complete(new Answer(host, isMember.test(host) ? List.of(line) : List.of()));
-                }
-            });
+            answers.add(transport
+                    .ask(host, MessageTransport.STATUS_REQUEST, STATUS_TIMEOUT_MS)
+                    .thenApply(reply -> {
+                        if (reply.failure() != null) {
+                            String reason =
+                                    NodeReports.reason(host, reply.failure().message());
+                            NodeCounter line = new NodeCounter(host, "unreachable", reason);
+                            return new Answer(host, isMember.test(host) ? List.of(line) : List.of());
+                        }
+                        NodeStatusResponse status = reply.response().getStatusResponse();
+                        long storeId = status.getStoreId();
+                        return new Answer(storeId == 0 ? host : "" + storeId, NodeStatusRows.of(host, status));
+                    }));
         }
         Set<String> seen = new HashSet<>();
         return answers.stream()

@@ -23,7 +23,6 @@ import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.MessageTransport.Reply;
-import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.NodeStatusResponse;
 import org.flotilladb.proto.netty.ClientHandshake;
 import org.flotilladb.proto.netty.ClientSecurity;
@@ -109,16 +108,15 @@ public final class NodeReports {
             MessageTransport transport, String address, Map<String, CompletableFuture<Reply>> asked) {
         CompletableFuture<Reply> complete = new CompletableFuture<>();
         if (asked.putIfAbsent(address, complete) == null) {
-            Envelope request = Envelope.newBuilder()
-                    .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-                    .build();
-            var unused = transport.ask(address, request, TIMEOUT_MS).thenAccept(reply -> {
-                reply.response()
-                        .getStatusResponse()
-                        .getOtherNodesList()
-                        .forEach(other -> askWithOthers(transport, other, asked));
-                complete.complete(reply);
-            });
+            var unused = transport
+                    .ask(address, MessageTransport.STATUS_REQUEST, TIMEOUT_MS)
+                    .thenAccept(reply -> {
+                        reply.response()
+                                .getStatusResponse()
+                                .getOtherNodesList()
+                                .forEach(other -> askWithOthers(transport, other, asked));
+                        complete.complete(reply);
+                    });
         }
     }
 

@@ -5,13 +5,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.flotilladb.driver.keyspace.BlockingCalls;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.SessionAction;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.SessionResponse;
 import org.flotilladb.region.client.guard.LockGuards;
-import org.h2.message.DbException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,17 +35,11 @@ final class SessionGuard {
             return;
         }
         CompletableFuture<List<Long>> guards = application.forCommit(begunAt, own, Thread.currentThread());
-        try {
-            boolean areKept = BlockingCalls.await(guards.handle((starts, failure) -> failure == null));
-            // Also after an earlier attempt of the request.
-            request.setHasLostGuard(request.getHasLostGuard() || !areKept)
-                    .clearGuards()
-                    .addAllGuards(areKept ? guards.join() : List.of());
-        } catch (DbException e) {
-            throw e.getSQLException();
-        } catch (KeySpaceException e) {
-            throw e.toSqlException();
-        }
+        boolean areKept = BlockingCalls.awaitSql(guards.handle((starts, failure) -> failure == null));
+        // Also after an earlier attempt of the request.
+        request.setHasLostGuard(request.getHasLostGuard() || !areKept)
+                .clearGuards()
+                .addAllGuards(areKept ? guards.join() : List.of());
     }
 
     /** @param copy asks the node of the session for copies of the locks of a transaction */

@@ -497,15 +497,8 @@ final class SessionLink {
         Reply late = new Reply(
                 Envelope.getDefaultInstance(),
                 new Failure(Failure.Kind.TIMED_OUT, "no answer in time; a login needs a majority of the nodes"));
-        Reply reply;
-        try {
-            reply = BlockingCalls.await(
-                    response.completeOnTimeout(late, deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
-        } catch (DbException e) {
-            throw e.getSQLException();
-        } catch (KeySpaceException e) {
-            throw e.toSqlException();
-        }
+        Reply reply = BlockingCalls.awaitSql(
+                response.completeOnTimeout(late, deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
         Failure failure = reply.failure();
         if (failure != null && failure.kind() == Failure.Kind.CLOSED) {
             throw loginEnded(failure);

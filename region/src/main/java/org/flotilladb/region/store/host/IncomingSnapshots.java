@@ -41,13 +41,6 @@ public final class IncomingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
     private static final long REQUEST_TIMEOUT_MS = 2000;
     private static final int MAX_FAILURES = 5;
-    private static final MessageTransport.ResponseHandler IGNORED = new MessageTransport.ResponseHandler() {
-        @Override
-        public void onResponse(Envelope response) {}
-
-        @Override
-        public void onFailure(MessageTransport.Failure failure) {}
-    };
 
     private final MemberSettings settings;
     private final KvStore data;
@@ -241,25 +234,23 @@ public final class IncomingSnapshots {
                             clusterVersion.getAsInt() >= ClusterVersion.SNAPSHOT_CHUNK_SIZES ? chunkSize.bytes() : 0)
                     .build();
             askedNs = clock.nanoTime();
-            request(asked, this);
+            transport.request(offer.address(), envelope(asked), REQUEST_TIMEOUT_MS, this);
         }
 
-        private void request(SnapshotChunkRequest chunk, MessageTransport.ResponseHandler handler) {
-            transport.request(
-                    offer.address(),
-                    Envelope.newBuilder()
-                            .setRegionRequest(RegionRequest.newBuilder()
-                                    .setContext(Context.newBuilder().setRegionId(offer.regionId()))
-                                    .setSnapshotChunk(chunk))
-                            .build(),
-                    REQUEST_TIMEOUT_MS,
-                    handler);
+        private Envelope envelope(SnapshotChunkRequest chunk) {
+            return Envelope.newBuilder()
+                    .setRegionRequest(RegionRequest.newBuilder()
+                            .setContext(Context.newBuilder().setRegionId(offer.regionId()))
+                            .setSnapshotChunk(chunk))
+                    .build();
         }
 
         /** The sender discards a snapshot without requests. While a chunk crosses a slow link, an empty one keeps it. */
         @Override
         public void onProgress() {
-            request(asked.toBuilder().setFrom(RegionData.afterAllRows()).build(), IGNORED);
+            Envelope empty = envelope(
+                    asked.toBuilder().setFrom(RegionData.afterAllRows()).build());
+            var unused = transport.ask(offer.address(), empty, REQUEST_TIMEOUT_MS);
         }
 
         @Override

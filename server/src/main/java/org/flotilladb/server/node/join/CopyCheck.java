@@ -3,22 +3,18 @@ package org.flotilladb.server.node.join;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.KnownCluster;
 import org.flotilladb.proto.MessageTransport;
-import org.flotilladb.proto.NodeStatusRequest;
+import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.StoreInfo;
 
 /**
@@ -26,20 +22,14 @@ import org.flotilladb.proto.StoreInfo;
  * lack what the other has acknowledged. The process that starts later looks for the earlier one, so the earlier one continues.
  */
 public final class CopyCheck {
-    private static final long TIMEOUT_MS = 2000;
     /** One attempt asks a silent process twice: for the cluster and for its status. */
-    private static final long ATTEMPT_MS = 2 * TIMEOUT_MS;
+    private static final long ATTEMPT_MS = 2 * NodeQuery.TIMEOUT_MS;
 
     private static final Pattern ADDRESS = Pattern.compile("[^/]+:\\d+");
-    private static final Envelope STATUS = Envelope.newBuilder()
-            .setStatusRequest(NodeStatusRequest.getDefaultInstance())
-            .build();
 
     private final MessageTransport transport;
     private final KnownCluster known;
     private final String own;
-    /** The addresses that have not responded within the timeout. */
-    private final Set<String> late = new ConcurrentSkipListSet<>();
 
     private CopyCheck(MessageTransport transport, KnownCluster known, String own) {
         this.transport = transport;
@@ -97,25 +87,28 @@ public final class CopyCheck {
         if (position >= 0) {
             addressesOfStore.add(known.getInit().getNodeAddresses(position));
         }
-        askAll(
-                        nodes,
+        NodeQuery.askAll(
+                        transport,
+                        ofOtherProcesses(nodes),
                         NodeQuery.CLUSTER_INFO,
                         response -> addressesOfStore(
                                 response.getPlacementResponse().getClusterInfo().getStoresList()))
                 .values()
                 .forEach(addressesOfStore::addAll);
-        late.clear();
-        askAll(
-                        addressesOfStore,
-                        STATUS,
-                        response -> response.getStatusResponse().getStoreId())
-                .forEach((address, storeId) -> {
-                    if (storeId == known.getStoreId()) {
-                        throw new NodeStartException("This data directory is a copy: its Store "
-                                + Long.toHexString(storeId) + " runs at " + address
-                                + ". To add a node, start it with an empty directory and --join or --discover.");
-                    }
-                });
+        List<String> late = new ArrayList<>();
+        Map<String, Reply> replies =
+                NodeQuery.replies(transport, ofOtherProcesses(addressesOfStore), MessageTransport.STATUS_REQUEST);
+        replies.forEach((address, reply) -> {
+            long storeId = reply.response().getStatusResponse().getStoreId();
+            if (reply.failure() == null && storeId == known.getStoreId()) {
+                throw new NodeStartException("This data directory is a copy: its Store "
+                        + Long.toHexString(storeId) + " runs at " + address
+                        + ". To add a node, start it with an empty directory and --join or --discover.");
+            }
+            if (reply.failure() != null && reply.failure().kind() == MessageTransport.Failure.Kind.TIMED_OUT) {
+                late.add(address);
+            }
+        });
         return late.stream().filter(CopyCheck::acceptsConnections).findFirst().orElse(null);
     }
 
@@ -125,7 +118,7 @@ public final class CopyCheck {
         try (Socket socket = new Socket()) {
             socket.connect(
                     new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
-                    (int) TIMEOUT_MS);
+                    (int) NodeQuery.TIMEOUT_MS);
             return true;
         } catch (IOException e) {
             return false;
@@ -140,41 +133,11 @@ public final class CopyCheck {
                 .toList();
     }
 
-    /** The responses by address. Nodes that do not respond are left out. */
-    private <T> Map<String, T> askAll(Set<String> addresses, Envelope request, Function<Envelope, T> read) {
-        Map<String, CompletableFuture<T>> responses = new TreeMap<>();
-        for (String address : addresses) {
-            // A Store of a file: URL has a path as its address.
-            if (!address.equals(own) && ADDRESS.matcher(address).matches()) {
-                responses.put(address, ask(address, request, read));
-            }
-        }
-        Map<String, T> received = new TreeMap<>();
-        responses.forEach((address, response) -> {
-            T value = response.join();
-            if (value != null) {
-                received.put(address, value);
-            }
-        });
-        return received;
-    }
-
-    private <T> CompletableFuture<T> ask(String address, Envelope request, Function<Envelope, T> read) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        transport.request(address, request, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                result.complete(read.apply(response));
-            }
-
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                if (failure.kind() == MessageTransport.Failure.Kind.TIMED_OUT) {
-                    late.add(address);
-                }
-                result.complete(null);
-            }
-        });
-        return result;
+    private List<String> ofOtherProcesses(Set<String> addresses) {
+        // A Store of a file: URL has a path as its address.
+        return addresses.stream()
+                .filter(address ->
+                        !address.equals(own) && ADDRESS.matcher(address).matches())
+                .toList();
     }
 }

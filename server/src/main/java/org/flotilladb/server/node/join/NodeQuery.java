@@ -8,6 +8,7 @@ import java.util.function.Function;
 import org.flotilladb.proto.ClusterInfoRequest;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.PlacementRequest;
 
 /** Sends one request to several nodes at the same time. */
@@ -15,41 +16,28 @@ final class NodeQuery {
     static final Envelope CLUSTER_INFO = Envelope.newBuilder()
             .setPlacementRequest(PlacementRequest.newBuilder().setClusterInfo(ClusterInfoRequest.getDefaultInstance()))
             .build();
-    private static final long TIMEOUT_MS = 2000;
+    static final long TIMEOUT_MS = 2000;
 
     private NodeQuery() {}
 
     /** Returns the responses by address after 2 seconds at most. Nodes that do not respond are left out. */
     static <T> Map<String, T> askAll(
             MessageTransport transport, Collection<String> addresses, Envelope request, Function<Envelope, T> read) {
-        Map<String, CompletableFuture<T>> responses = new TreeMap<>();
-        for (String address : addresses) {
-            responses.put(address, ask(transport, address, request, read));
-        }
         Map<String, T> received = new TreeMap<>();
-        responses.forEach((address, response) -> {
-            T value = response.join();
-            if (value != null) {
-                received.put(address, value);
+        replies(transport, addresses, request).forEach((address, reply) -> {
+            if (reply.failure() == null) {
+                received.put(address, read.apply(reply.response()));
             }
         });
         return received;
     }
 
-    private static <T> CompletableFuture<T> ask(
-            MessageTransport transport, String address, Envelope request, Function<Envelope, T> read) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        transport.request(address, request, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-            @Override
-            public void onResponse(Envelope response) {
-                result.complete(read.apply(response));
-            }
-
-            @Override
-            public void onFailure(MessageTransport.Failure failure) {
-                result.complete(null);
-            }
-        });
-        return result;
+    /** Like {@link #askAll}, with the failures. */
+    static Map<String, Reply> replies(MessageTransport transport, Collection<String> addresses, Envelope request) {
+        Map<String, CompletableFuture<Reply>> asked = new TreeMap<>();
+        addresses.forEach(address -> asked.put(address, transport.ask(address, request, TIMEOUT_MS)));
+        Map<String, Reply> replies = new TreeMap<>();
+        asked.forEach((address, reply) -> replies.put(address, reply.join()));
+        return replies;
     }
 }

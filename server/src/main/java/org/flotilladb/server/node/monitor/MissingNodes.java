@@ -6,7 +6,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 
 /**
@@ -67,23 +66,17 @@ public final class MissingNodes {
 
     /** Completes with the reason why there is no answer; empty if there is one. */
     private CompletableFuture<String> ask(String address) {
-        CompletableFuture<String> answer = new CompletableFuture<>();
-        transport.request(
-                address, MessageTransport.PRESENCE_REQUEST, TIMEOUT_MS, new MessageTransport.ResponseHandler() {
-                    @Override
-                    public void onResponse(Envelope response) {
-                        answer.complete("");
-                    }
+        return transport
+                .ask(address, MessageTransport.PRESENCE_REQUEST, TIMEOUT_MS)
+                .thenApply(reply -> reply.failure() == null
+                        ? ""
+                        : reason(address, reply.failure().message()));
+    }
 
-                    @Override
-                    public void onFailure(MessageTransport.Failure failure) {
-                        answer.complete(failure.message()
-                                .replace("no connection to " + address + ": ", "")
-                                .replace("no answer from " + address, "no answer")
-                                .replace("The node at " + address + " rejects this one: ", "rejects this node: ")
-                                .replaceAll("\\.$", ""));
-                    }
-                });
-        return answer;
+    private static String reason(String address, String message) {
+        return message.replace("no connection to " + address + ": ", "")
+                .replace("no answer from " + address, "no answer")
+                .replace("The node at " + address + " rejects this one: ", "rejects this node: ")
+                .replaceAll("\\.$", "");
     }
 }
