@@ -9,10 +9,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.LegacyScript;
 import org.flotilladb.engine.internal.h2.ScriptStatements;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 
 /** Loads the script of an older H2 into a plain database of the present H2, from which an import can copy. Stateless. */
@@ -27,7 +27,7 @@ public final class OldH2Scripts {
      */
     public static Map<String, SQLException> run(Connection h2, Path script, boolean isVersion1)
             throws IOException, SQLException {
-        SessionLocal session = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(h2);
         session.setQuirksMode(isVersion1);
         session.setVariableBinary(isVersion1);
         Map<String, SQLException> failed = new LinkedHashMap<>();

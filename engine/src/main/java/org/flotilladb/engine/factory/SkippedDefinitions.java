@@ -12,7 +12,6 @@ import org.h2.engine.DbObject;
 import org.h2.engine.MetaRecord;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.schema.Schema;
 import org.h2.table.Table;
 
@@ -28,7 +27,7 @@ public final class SkippedDefinitions {
 
     /** Returns the statements of the file's catalog whose objects do not exist. */
     public static List<String> of(Connection h2) throws SQLException {
-        SessionLocal session = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(h2);
         Set<Integer> loaded = new HashSet<>();
         for (Schema schema : session.getDatabase().getAllSchemasNoMeta()) {
             List<Collection<? extends DbObject>> kinds = List.of(

@@ -19,13 +19,13 @@ import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowCodec;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LockOwner;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
@@ -278,13 +278,13 @@ class CheckTest {
                                 .toBytes(),
                         new byte[1]);
                 keys.put(
-                        new KeyBytes(CatalogKeys.index(database, 4000, 1))
+                        new KeyBytes(CatalogKeys.index(database, 4000, 1, 0))
                                 .add(i)
                                 .toBytes(),
                         new byte[1]);
             }
             keys.put(
-                    new KeyBytes(CatalogKeys.index(database, ships.physicalId(), 3999))
+                    new KeyBytes(CatalogKeys.index(database, ships.physicalId(), 3999, 0))
                             .add(1)
                             .toBytes(),
                     new byte[1]);

@@ -7,7 +7,7 @@ import java.util.List;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 
 /** Edits the stored catalog of a fixture, as another release would. Only processes that open the database later notice it. */

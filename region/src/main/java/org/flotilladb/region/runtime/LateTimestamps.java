@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import org.flotilladb.base.Digests;
 import org.flotilladb.region.runtime.KvReader.Pair;
 
 /** What clients and Stores agree on for a statement whose timestamp the Store takes. */
@@ -27,12 +27,7 @@ public final class LateTimestamps {
     }
 
     public static ByteString digest(List<Pair> rows) {
-        MessageDigest digest;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("each Java runtime must have SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
         for (Pair row : rows) {
             digest.update(ByteBuffer.allocate(2 * Integer.BYTES)
                     .putInt(row.key().length)

@@ -14,10 +14,6 @@ import org.flotilladb.engine.keyspace.ClusterAdmin.RegionCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin.RegionRange;
 import org.flotilladb.engine.keyspace.ClusterAdmin.WantedState;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
-import org.h2.message.DbException;
 import org.h2.tools.SimpleResultSet;
 
 /**
@@ -30,31 +26,15 @@ public final class AdminFunctions {
 
     private AdminFunctions() {}
 
-    /** The task of one function. */
-    private interface Command<T> {
-        T run(KeySpace keySpace) throws SQLException;
-    }
-
     /** The task of one function that needs only the cluster. */
     private interface ClusterCommand<T> {
         T run(ClusterAdmin cluster) throws SQLException;
     }
 
-    private static <T> T on(Connection connection, Command<T> command) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
-        try {
-            session.getUser().checkAdmin();
-            return command.run(CatalogMirror.of(session).keySpace());
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
-        } catch (DbException e) {
-            throw e.getSQLException();
-        }
-    }
-
     private static <T> T onCluster(Connection connection, ClusterCommand<T> command) throws SQLException {
-        return on(connection, keySpace -> command.run(keySpace.clusterAdmin()));
+        return FlotillaFunctions.asAdmin(
+                connection,
+                session -> command.run(CatalogMirror.of(session).keySpace().clusterAdmin()));
     }
 
     private static Long operator(long id) {
@@ -63,9 +43,8 @@ public final class AdminFunctions {
 
     /** {@code CALL FLOTILLA_DROP_DATABASE(name)}: drops a database with all its data and users. */
     public static void dropDatabase(Connection connection, String name) throws SQLException {
-        on(connection, keySpace -> {
-            SessionLocal session =
-                    (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        FlotillaFunctions.asAdmin(connection, session -> {
+            KeySpace keySpace = CatalogMirror.of(session).keySpace();
             String own = CatalogMirror.of(session).owner().name();
             if (DatabaseDirectory.MAIN.equals(name)) {
                 throw SqlErrorConverter.invalid("The database main cannot be dropped, because its users administer the"
@@ -87,7 +66,8 @@ public final class AdminFunctions {
      * digits.
      */
     public static void splitRegion(Connection connection, long regionId, String hexKey) throws SQLException {
-        on(connection, keySpace -> {
+        FlotillaFunctions.asAdmin(connection, session -> {
+            KeySpace keySpace = CatalogMirror.of(session).keySpace();
             byte[] key = key(hexKey);
             RegionRange region = keySpace.clusterAdmin().region(regionId);
             if (region == null) {

@@ -3,9 +3,8 @@ package org.flotilladb.engine.internal.admin;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.flotilladb.engine.internal.h2.FunctionPath;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.h2.engine.Database;
-import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.tools.SimpleResultSet;
 
 /** Gives the names of the schema FLOTILLA the case that names without quotes have in a database. Stateless. */
@@ -19,8 +18,7 @@ public final class AdminNames {
 
     /** Returns an empty result for a function. Its columns are added with names in upper case. */
     public static SimpleResultSet newResult(Connection connection) throws SQLException {
-        Database database =
-                ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession()).getDatabase();
+        Database database = H2Sessions.of(connection).getDatabase();
         return new SimpleResultSet() {
             @Override
             public void addColumn(String name, int sqlType, int precision, int scale) {

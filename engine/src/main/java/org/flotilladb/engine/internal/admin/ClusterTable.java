@@ -216,11 +216,6 @@ final class ClusterTable extends VirtualTable {
         }
 
         @Override
-        public boolean canGetFirstOrLast() {
-            return false;
-        }
-
-        @Override
         public Cursor findFirstOrLast(SessionLocal session, boolean first) {
             throw DbException.getUnsupportedException("the least or greatest row of " + getName());
         }

@@ -8,11 +8,12 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.definition.UnloadedTable;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -21,7 +22,6 @@ import org.h2.api.ErrorCode;
 import org.h2.engine.Database;
 import org.h2.engine.Right;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 import org.h2.schema.Schema;
 import org.h2.table.Table;
@@ -35,6 +35,24 @@ public final class FlotillaFunctions {
 
     private FlotillaFunctions() {}
 
+    /** The work of a function that is only for administrators. */
+    public interface AdminWork<T> {
+        T run(SessionLocal session) throws SQLException;
+    }
+
+    /** Checks that the user is an administrator, runs the work, and converts its errors. */
+    public static <T> T asAdmin(Connection connection, AdminWork<T> work) throws SQLException {
+        SessionLocal session = H2Sessions.of(connection);
+        try {
+            session.getUser().checkAdmin();
+            return work.run(session);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        } catch (DbException e) {
+            throw e.getSQLException();
+        }
+    }
+
     /** Returns whether H2 calls a function only to find out its columns. */
     public static boolean wantsColumnsOnly(Connection connection) throws SQLException {
         return COLUMN_LIST_URL.equals(connection.getMetaData().getURL());
@@ -46,10 +64,7 @@ public final class FlotillaFunctions {
      * of the primary key. Only for administrators. The change is not a part of the transaction.
      */
     public static void split(Connection connection, String tableName, Value... keys) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
-        try {
-            session.getUser().checkAdmin();
+        asAdmin(connection, session -> {
             KeySpaceTable table = table(connection, tableName);
             if (keys.length == 0) {
                 throw SqlErrorConverter.invalid("FLOTILLA_SPLIT needs at least one primary key after the table name.");
@@ -59,11 +74,8 @@ public final class FlotillaFunctions {
                 splitKeys.add(SplitKeys.of(session, table, key));
             }
             splitKeys.forEach(table.mirror().keySpace()::split);
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
-        } catch (DbException e) {
-            throw e.getSQLException();
-        }
+            return null;
+        });
     }
 
     /**
@@ -83,9 +95,7 @@ public final class FlotillaFunctions {
         KeySpaceTable table = table(connection, tableName);
         try {
             // The bounds of Regions are values of the table.
-            ((SessionLocal) connection.unwrap(JdbcConnection.class).getSession())
-                    .getUser()
-                    .checkTableRight(table, Right.SELECT);
+            H2Sessions.of(connection).getUser().checkTableRight(table, Right.SELECT);
         } catch (DbException e) {
             throw e.getSQLException();
         }
@@ -108,8 +118,7 @@ public final class FlotillaFunctions {
 
     /** {@code SELECT FLOTILLA_READY()}: whether a node may end now. */
     public static boolean ready(Connection connection) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(connection);
         try {
             return ReadinessCheck.missing(CatalogMirror.of(session).keySpace().clusterAdmin()) == null;
         } catch (KeySpaceException e) {
@@ -126,8 +135,7 @@ public final class FlotillaFunctions {
         if (wantsColumnsOnly(connection)) {
             return result;
         }
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(connection);
         try {
             for (NodeCounter counter : CatalogMirror.of(session).keySpace().status()) {
                 result.addRow(counter.node(), counter.name(), counter.value());
@@ -143,8 +151,7 @@ public final class FlotillaFunctions {
      * names without quotes in SQL.
      */
     public static KeySpaceTable table(Connection connection, String name) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(connection);
         String given = name == null ? "" : name;
         Table table = find(session, session.getCurrentSchemaName(), given);
         int dot = given.indexOf('.');

@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.TreeMap;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 

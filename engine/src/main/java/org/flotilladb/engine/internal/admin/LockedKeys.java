@@ -97,9 +97,9 @@ public final class LockedKeys {
     }
 
     private String entry(KeySpaceTable table, byte[] key) {
-        for (Index index : table.getIndexes()) {
-            if (index instanceof EntryIndex entries && startsWith(key, entries.prefix())) {
-                EntryLayout layout = entries.layout();
+        for (EntryIndex index : table.entryIndexes()) {
+            if (startsWith(key, index.prefix())) {
+                EntryLayout layout = index.layout();
                 String columns = columns(
                         index,
                         column -> layout.position(column.getColumnId()) < 0 || layout.isRowNumber(column.getColumnId())

@@ -5,8 +5,8 @@ import java.sql.SQLException;
 import java.util.List;
 import org.flotilladb.engine.internal.activity.ActivityQuestion.Topic;
 import org.flotilladb.engine.internal.activity.InstanceReport;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 
 /** The SQL functions that end a statement or a session in any instance. Users reach their own sessions, administrators all. */
 public final class SessionFunctions {
@@ -23,8 +23,7 @@ public final class SessionFunctions {
     }
 
     private static boolean command(Connection connection, Topic topic, long sessionId) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(connection);
         if (sessionId <= 0) {
             return false;
         }

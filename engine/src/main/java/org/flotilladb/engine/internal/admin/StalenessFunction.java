@@ -5,10 +5,10 @@ import java.sql.SQLException;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 
 /** The SQL function that lets a session read older rows if this process cannot read the newest ones. */
 public final class StalenessFunction {
@@ -25,8 +25,7 @@ public final class StalenessFunction {
      * age. {@code '0'} or NULL: only the newest rows.
      */
     public static void set(Connection connection, String age) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
+        SessionLocal session = H2Sessions.of(connection);
         long ageNs = age == null ? 0 : parseNs(age);
         CatalogMirror.of(session).state(session).staleness().allow(ageNs, System.nanoTime());
     }

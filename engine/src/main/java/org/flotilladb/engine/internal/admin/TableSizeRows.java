@@ -7,16 +7,15 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.Right;
 import org.h2.engine.SessionLocal;
-import org.h2.index.Index;
 import org.h2.table.Column;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
@@ -60,10 +59,8 @@ final class TableSizeRows {
         Sample sample = sample(reader, table.rowsPrefix());
         long rows = sample.isAll ? sample.keys : Math.max(sample.keys, table.getRowCountApproximation(session));
         long indexBytes = 0;
-        for (Index index : table.getIndexes()) {
-            indexBytes += index instanceof EntryIndex entries
-                    ? sample(reader, entries.prefix()).bytesOf(rows)
-                    : 0;
+        for (EntryIndex index : table.entryIndexes()) {
+            indexBytes += sample(reader, index.prefix()).bytesOf(rows);
         }
         byte[] start = table.prefix();
         byte[] end = KeyBytes.after(start);

@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.alter;
 
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.CatalogRow;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.engine.DbObject;
 
 /**

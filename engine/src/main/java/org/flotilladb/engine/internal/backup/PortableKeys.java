@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.backup;
 
 import java.util.Arrays;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 
 /**
  * Converts between the keys of one database and the keys of a backup. These lack the number of the database, which follows the first byte.

@@ -16,6 +16,7 @@ import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -84,7 +85,7 @@ public final class ScheduleFunctions {
     }
 
     private static FlotillaDatabase administered(Connection connection) throws SQLException {
-        SessionLocal session = SessionBackups.local(connection);
+        SessionLocal session = H2Sessions.of(connection);
         return BackupErrors.converted(null, () -> {
             session.getUser().checkAdmin();
             return CatalogMirror.of(session).owner();

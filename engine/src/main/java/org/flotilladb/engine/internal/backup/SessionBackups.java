@@ -10,12 +10,12 @@ import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 import org.slf4j.LoggerFactory;
 
@@ -29,9 +29,10 @@ public final class SessionBackups implements DatabaseBackups {
 
     @Override
     public BackupInfo take(String target, boolean full, int threads, BackupListener listener) throws SQLException {
-        String user = session.execute(null, h2 -> local(h2).getUser().getName());
-        BackupInfo info = session.execute(null, h2 -> job(local(h2), listener)).run(user, target, full, threads);
-        return session.execute(null, h2 -> checkUsable(info, local(h2)));
+        String user = session.execute(null, h2 -> H2Sessions.of(h2).getUser().getName());
+        BackupInfo info =
+                session.execute(null, h2 -> job(H2Sessions.of(h2), listener)).run(user, target, full, threads);
+        return session.execute(null, h2 -> checkUsable(info, H2Sessions.of(h2)));
     }
 
     /** {@code FLOTILLA_BACKUP(target)}, to which the driver translates {@code BACKUP TO target}. */
@@ -41,7 +42,7 @@ public final class SessionBackups implements DatabaseBackups {
 
     /** {@code FLOTILLA_BACKUP(target, full)}. Returns a message. The backup lacks the changes of the open transaction. */
     public static String backup(Connection connection, String target, boolean full) throws SQLException {
-        SessionLocal local = local(connection);
+        SessionLocal local = H2Sessions.of(connection);
         // Another client could have stored this call in a view, and would then choose a file of this process.
         CatalogMirror.of(local).owner().guard().checkAllowed("BACKUP");
         StringBuilder message = new StringBuilder();
@@ -72,10 +73,6 @@ public final class SessionBackups implements DatabaseBackups {
                         + " has all definitions and rows, but some do not load; FLOTILLA_CHECK() lists them. "
                         + unloaded.get(0).message()))
                 .getSQLException();
-    }
-
-    static SessionLocal local(Connection h2) throws SQLException {
-        return (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
     }
 
     private static BackupJob job(SessionLocal local, BackupListener listener) throws SQLException {

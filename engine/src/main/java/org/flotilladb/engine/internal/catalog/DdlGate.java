@@ -241,16 +241,6 @@ public final class DdlGate {
         }
     }
 
-    /** Whether a DDL statement waits for open transactions to end. */
-    boolean waitsForTransactions() {
-        lock.lock();
-        try {
-            return aside;
-        } finally {
-            lock.unlock();
-        }
-    }
-
     private long await(long leftNs, Runnable checkCanceled) {
         if (leftNs <= 0) {
             throw DbException.get(ErrorCode.LOCK_TIMEOUT_1, "the catalog of this database");

@@ -3,7 +3,7 @@ package org.flotilladb.engine.internal.catalog;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;

@@ -13,17 +13,14 @@ import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.definition.MissingClass;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.MirrorCatalog;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
-import org.h2.message.DbException;
 import org.h2.tools.SimpleResultSet;
 
 /**
@@ -57,10 +54,7 @@ public final class CheckFunctions {
         if (FlotillaFunctions.wantsColumnsOnly(connection)) {
             return result;
         }
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
-        try {
-            session.getUser().checkAdmin();
+        return FlotillaFunctions.asAdmin(connection, session -> {
             CheckReport report = run(session, all ? null : FlotillaFunctions.table(connection, tableName));
             for (Finding each : report.findings()) {
                 result.addRow(
@@ -74,11 +68,7 @@ public final class CheckFunctions {
             }
             result.addRow(SUMMARY, null, null, null, null, report.summary(), null);
             return result;
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
-        } catch (DbException e) {
-            throw e.getSQLException();
-        }
+        });
     }
 
     /** @param only the table to check. Null: all tables, and the keys between them */

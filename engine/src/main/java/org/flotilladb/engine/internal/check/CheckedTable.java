@@ -1,12 +1,9 @@
 package org.flotilladb.engine.internal.check;
 
-import java.util.ArrayList;
-import java.util.List;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.check.CheckReport.Kind;
-import org.flotilladb.engine.internal.codec.KeyBytes;
-import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -47,17 +44,6 @@ final class CheckedTable {
     /** Scans all keys with a prefix. */
     KeyCursor scan(byte[] prefix) {
         return reader.scan(prefix, KeyBytes.after(prefix), false, 0);
-    }
-
-    /** Returns the indexes that have entries in the key space. */
-    List<EntryIndex> indexes() {
-        List<EntryIndex> found = new ArrayList<>();
-        for (Index index : table.getIndexes()) {
-            if (index instanceof EntryIndex entries) {
-                found.add(entries);
-            }
-        }
-        return found;
     }
 
     /** Decodes all values of a row. Returns null if the bytes are no row of this table. */

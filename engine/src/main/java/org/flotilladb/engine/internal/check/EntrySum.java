@@ -2,7 +2,7 @@ package org.flotilladb.engine.internal.check;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import org.flotilladb.base.Digests;
 
 /**
  * A checksum of 128 bits over index entries that does not depend on their order. The check of a table computes the entries from its
@@ -10,18 +10,10 @@ import java.security.NoSuchAlgorithmException;
  * memory. Used by one thread.
  */
 final class EntrySum {
-    private final MessageDigest digest;
+    private final MessageDigest digest = Digests.sha256();
     private long high;
     private long low;
     private long count;
-
-    EntrySum() {
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java version has SHA-256", e);
-        }
-    }
 
     void add(byte[] key, byte[] value) {
         digest.update((byte) value.length);

@@ -11,13 +11,12 @@ import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.check.CheckReport.Kind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
-import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LeftLock;
 import org.flotilladb.engine.keyspace.ClusterAdmin.LockPage;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
@@ -97,11 +96,7 @@ final class OrphanedKeyCheck {
         CatalogMirror.of(session).catalog().unloadedPrefixes().forEach(prefix -> known.add(Range.of(prefix)));
         for (KeySpaceTable table : tables) {
             known.add(Range.of(table.rowsPrefix()));
-            table.getIndexes().forEach(index -> {
-                if (index instanceof EntryIndex entries) {
-                    known.add(Range.of(entries.prefix()));
-                }
-            });
+            table.entryIndexes().forEach(index -> known.add(Range.of(index.prefix())));
         }
         known.sort((a, b) -> Arrays.compareUnsigned(a.start, b.start));
         Range all = Range.of(CatalogKeys.tables(CatalogMirror.of(session).databaseId()));

@@ -4,16 +4,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
-import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
-import org.h2.jdbc.JdbcConnection;
-import org.h2.message.DbException;
 
 /** The SQL function that repairs indexes, and rebuilds them for the Java version of this process. Only for administrators. */
 public final class RebuildFunction {
@@ -27,10 +24,7 @@ public final class RebuildFunction {
      * @return how many indexes and entries were written, and which unique indexes have equal values
      */
     public static String rebuild(Connection connection) throws SQLException {
-        SessionLocal session =
-                (SessionLocal) connection.unwrap(JdbcConnection.class).getSession();
-        try {
-            session.getUser().checkAdmin();
+        return FlotillaFunctions.asAdmin(connection, session -> {
             CatalogMirror mirror = CatalogMirror.of(session);
             if (mirror.state(session).hasWrites()) {
                 throw new SQLException(
@@ -39,11 +33,7 @@ public final class RebuildFunction {
                         0);
             }
             return IndexRebuild.run(mirror, session, mirror.transactions().read(reader -> damaged(session, reader)));
-        } catch (KeySpaceException e) {
-            throw SqlErrorConverter.convert(e).getSQLException();
-        } catch (DbException e) {
-            throw e.getSQLException();
-        }
+        });
     }
 
     /** Compares without a lock, so that the tables with correct indexes stay writable. */
@@ -52,7 +42,7 @@ public final class RebuildFunction {
         CheckReport report = new CheckReport();
         for (KeySpaceTable table : KeySpaceTable.all(session)) {
             CheckedTable checked = new CheckedTable(session, reader, report, table);
-            List<EntryIndex> indexes = checked.indexes();
+            List<EntryIndex> indexes = table.entryIndexes();
             indexes.removeIf(EntryIndex::ordersTexts);
             if (!indexes.isEmpty()) {
                 damaged.addAll(new TableCheck(checked, report).differing(indexes));

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.check.CheckReport.Kind;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.h2.constraint.Constraint;
 import org.h2.constraint.ConstraintReferential;
@@ -45,7 +45,8 @@ final class TableCheck {
                 parents.add(new ParentCheck(checked, reference));
             }
         }
-        differing(checked.indexes()).forEach(index -> new EntryDifferences(checked, index, this::step).find());
+        differing(checked.table().entryIndexes())
+                .forEach(index -> new EntryDifferences(checked, index, this::step).find());
     }
 
     /** Reads the rows, and returns those of the indexes that do not have exactly their entries. */

@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.codec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.flotilladb.engine.keyspace.KeyBytes;
 
 /**
  * The layout of the key space. Keys begin with {@code m} for metadata, {@code t} for tables or {@code l} for LOBs,
@@ -18,12 +19,7 @@ public final class CatalogKeys {
 
     /** The key that maps the name of a database to its number. */
     public static byte[] databaseByName(String name) {
-        return new KeyBytes()
-                .add(META)
-                .add(0)
-                .add('d')
-                .addAll(name.getBytes(StandardCharsets.UTF_8))
-                .toBytes();
+        return meta(0, 'd').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
     /** The common prefix of the keys of all database names. */
@@ -33,17 +29,12 @@ public final class CatalogKeys {
 
     /** The key of the next free database number. */
     public static byte[] nextDatabase() {
-        return new KeyBytes().add(META).add(0).add('n').toBytes();
+        return meta(0, 'n').toBytes();
     }
 
     /** The key of the number of the database that an unfinished restore writes for this name; 0 while it reads its backup. */
     public static byte[] restore(String name) {
-        return new KeyBytes()
-                .add(META)
-                .add(0)
-                .add('r')
-                .addAll(name.getBytes(StandardCharsets.UTF_8))
-                .toBytes();
+        return meta(0, 'r').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
     /** The key of the lease of the process that fills a new database with this name from a backup. */
@@ -53,7 +44,7 @@ public final class CatalogKeys {
 
     /** The key of the setting that allows Java code and files in the SQL of a protected cluster. */
     public static byte[] allowsJava() {
-        return new KeyBytes().add(META).add(0).add('j').toBytes();
+        return meta(0, 'j').toBytes();
     }
 
     /** The key of the setting that keeps users other than administrators from the keys of their database. */
@@ -255,10 +246,6 @@ public final class CatalogKeys {
 
     public static byte[] rows(long database, long table) {
         return table(database, table).add('r').toBytes();
-    }
-
-    public static byte[] index(long database, long table, int index) {
-        return index(database, table, index, 0);
     }
 
     /** @param generation of entries that depend on the order of texts, see {@code TextIndexes}; 0 for other indexes */

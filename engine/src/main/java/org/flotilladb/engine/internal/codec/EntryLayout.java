@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.engine.CastDataProvider;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.engine.CastDataProvider;
 import org.h2.message.DbException;
 import org.h2.result.SortOrder;
@@ -132,10 +133,6 @@ public final class KeyCodec {
             parts.add(new EntryLayout.Part(positions[i], types[i], descending[i], fidelity));
         }
         return EntryLayout.of(prefixBytes, parts);
-    }
-
-    int columns() {
-        return types.length;
     }
 
     public boolean descending(int column) {

@@ -4,13 +4,13 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.text.Collator;
 import java.text.RuleBasedCollator;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.flotilladb.base.Digests;
 import org.h2.message.DbException;
 import org.h2.util.JdbcUtils;
 import org.h2.value.CharsetCollator;
@@ -127,12 +127,7 @@ public final class TextOrder {
      * sufficient.
      */
     private String computeFingerprint() {
-        MessageDigest digest;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java version has SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
         digest.update(rules.getBytes(StandardCharsets.UTF_8));
         for (int from = 0; from <= Character.MAX_VALUE; from += SAMPLE_CHARS) {
             boolean uniform = (from >= 0x3400 && from < 0xa000) || (from >= 0xac00 && from < 0xf900);

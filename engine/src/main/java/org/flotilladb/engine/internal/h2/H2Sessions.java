@@ -1,9 +1,12 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.WeakHashMap;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
 import org.h2.schema.Sequence;
 import org.h2.store.LobStorageInterface;
 import org.h2.table.Table;
@@ -12,6 +15,11 @@ import org.h2.value.Value;
 /** The private state of H2's sessions, databases and sequences. Stateless. */
 public final class H2Sessions {
     private H2Sessions() {}
+
+    /** The session of a connection of H2, such as the one that a SQL function receives. */
+    public static SessionLocal of(Connection h2) throws SQLException {
+        return (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+    }
 
     /** May be null. */
     @SuppressWarnings("unchecked")

@@ -10,6 +10,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -123,14 +124,14 @@ public final class LobCleaner {
     private boolean pass() {
         boolean isIncomplete = false;
         byte[] all = LobKeys.allPending(database);
-        List<byte[]> keys = keys(next == null ? all : next, LobKeys.after(all));
+        List<byte[]> keys = keys(next == null ? all : next, KeyBytes.after(all));
         for (byte[] key : keys) {
             isIncomplete |= !settle(LobKeys.numberBehind(all, key));
         }
         isIncomplete |= next != null || keys.size() == MAX_IN_A_PASS;
-        next = keys.size() == MAX_IN_A_PASS ? LobKeys.after(keys.get(keys.size() - 1)) : null;
+        next = keys.size() == MAX_IN_A_PASS ? KeyBytes.after(keys.get(keys.size() - 1)) : null;
         byte[] tables = LobKeys.allDroppedTables(database);
-        for (byte[] key : keys(tables, LobKeys.after(tables))) {
+        for (byte[] key : keys(tables, KeyBytes.after(tables))) {
             isIncomplete |= !dropAll(LobKeys.numberBehind(tables, key));
         }
         return isIncomplete;
@@ -169,7 +170,7 @@ public final class LobCleaner {
                     return false;
                 }
                 byte[] chunks = LobKeys.lob(database, LobKeys.tableOf(state), lob);
-                transaction.dropRange(chunks, LobKeys.after(chunks));
+                transaction.dropRange(chunks, KeyBytes.after(chunks));
             }
             // If the row's transaction has lost its lock and still runs, this deletion makes its commit fail.
             transaction.delete(committed);
@@ -199,7 +200,7 @@ public final class LobCleaner {
     /** Drops the LOBs of a dropped table. Returns false if some remain. */
     private boolean dropAll(long table) {
         byte[] all = LobKeys.table(database, table);
-        byte[] end = LobKeys.after(all);
+        byte[] end = KeyBytes.after(all);
         byte[] from = all;
         boolean isIncomplete = false;
         for (int i = 0; i < MAX_IN_A_PASS; i++) {
@@ -215,14 +216,14 @@ public final class LobCleaner {
             }
             long lob = LobKeys.numberBehind(all, key);
             byte[] chunks = LobKeys.lob(database, table, lob);
-            from = LobKeys.after(chunks);
+            from = KeyBytes.after(chunks);
             if (!Arrays.equals(key, chunks)) {
                 // If the first key is the prefix itself, it marks a range that was already dropped.
                 isIncomplete |= autonomous.run(transaction -> {
                             if (transaction.get(LobKeys.pending(database, lob)) != null) {
                                 return 1;
                             }
-                            transaction.dropRange(chunks, LobKeys.after(chunks));
+                            transaction.dropRange(chunks, KeyBytes.after(chunks));
                             return 0;
                         })
                         != 0;

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.message.DbException;
@@ -186,13 +187,13 @@ public final class LobStorage {
     /** Drops the chunks in the transaction that deletes or changes the row. */
     public void drop(KeyTransaction row, StoredLob lob) {
         byte[] prefix = LobKeys.lob(database, lob.table(), lob.id());
-        row.dropRange(prefix, LobKeys.after(prefix));
+        row.dropRange(prefix, KeyBytes.after(prefix));
     }
 
     /** Lets the cleaner drop the LOBs of a table that is dropped or truncated without reading its rows. */
     public void dropTable(KeyTransaction definition, long table) {
         byte[] prefix = LobKeys.table(database, table);
-        if (definition.scan(prefix, LobKeys.after(prefix), false, 1).next()) {
+        if (definition.scan(prefix, KeyBytes.after(prefix), false, 1).next()) {
             definition.put(LobKeys.droppedTable(database, table), new byte[] {1});
             cleaner.later();
         }

@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.mirror;
 
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -20,7 +21,6 @@ import org.h2.index.IndexType;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.schema.Schema;
-import org.h2.table.Column;
 import org.h2.table.IndexColumn;
 import org.h2.table.Table;
 
@@ -137,12 +137,7 @@ public final class CatalogTable extends KeySpaceTable {
     }
 
     private static boolean hasDomain(KeySpaceTable table) {
-        for (Column column : table.getColumns()) {
-            if (column.getDomain() != null) {
-                return true;
-            }
-        }
-        return false;
+        return Arrays.stream(table.getColumns()).anyMatch(column -> column.getDomain() != null);
     }
 
     /** H2 runs the text of each row when it opens a mirror. Other clients may have written these rows. */

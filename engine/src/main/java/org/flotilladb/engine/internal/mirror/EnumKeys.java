@@ -1,12 +1,11 @@
 package org.flotilladb.engine.internal.mirror;
 
 import java.util.Arrays;
-import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -39,8 +38,7 @@ final class EnumKeys {
     static void verify(CatalogMirror mirror) {
         SessionLocal session = mirror.keeper();
         int votes = KeySpaceTable.all(session).stream()
-                .flatMap(table -> table.getIndexes().stream())
-                .flatMap(index -> index instanceof EntryIndex entries ? Stream.of(entries) : Stream.empty())
+                .flatMap(table -> table.entryIndexes().stream())
                 .filter(EntryIndex::shiftsEnums)
                 .mapToInt(index -> mirror.transactions().read(reader -> votesForUrl(session, reader, index)))
                 .sum();

@@ -11,14 +11,13 @@ import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
-import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.Column;
 import org.h2.value.Value;
 
 /** Searches the first column of an index for the values of an IN, many with one request. Used by the thread of the session. */
-final class ListCursor implements Cursor, RowsAhead {
+final class ListCursor implements RowsAhead {
     /** The lists of applications are rarely longer. */
     private static final int FIRST_BATCH = 128;
 
@@ -95,11 +94,6 @@ final class ListCursor implements Cursor, RowsAhead {
     @Override
     public SearchRow getSearchRow() {
         return current.getSearchRow();
-    }
-
-    @Override
-    public boolean previous() {
-        throw DbException.getUnsupportedException("previous");
     }
 
     @Override

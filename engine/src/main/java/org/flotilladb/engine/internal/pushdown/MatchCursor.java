@@ -7,12 +7,11 @@ import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.Matches;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.h2.index.Cursor;
-import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 
 /** Returns rows that were read before, and then the rest of their search. Used by the thread of the session. */
-final class MatchCursor implements Cursor, RowsAhead {
+final class MatchCursor implements RowsAhead {
     private final Matches matches;
     private final Supplier<Cursor> search;
     private int at = -1;
@@ -50,11 +49,6 @@ final class MatchCursor implements Cursor, RowsAhead {
     @Override
     public SearchRow getSearchRow() {
         return rest != null ? rest.getSearchRow() : get();
-    }
-
-    @Override
-    public boolean previous() {
-        throw DbException.getUnsupportedException("previous");
     }
 
     @Override

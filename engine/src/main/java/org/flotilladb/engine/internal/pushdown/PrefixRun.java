@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import org.flotilladb.base.RowProgram;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.keyspace.KeyBytes;
 
 /**
  * Runs a program that returns the first keys with each of several prefixes, and jumps over the keys between them. So one request serves

@@ -4,6 +4,7 @@ import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
+import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.value.Value;
@@ -14,9 +15,14 @@ public interface PushdownIndex {
     int MAX_BATCH_ROWS = 2048;
 
     /** A cursor that can show its next rows, so that a join reads their inner rows together. */
-    interface RowsAhead {
+    interface RowsAhead extends Cursor {
         /** Up to so many rows that the cursor will return next. */
         List<Row> ahead(int count);
+
+        @Override
+        default boolean previous() {
+            throw DbException.getUnsupportedException("previous");
+        }
     }
 
     /** @param isComplete false if these are only the first rows */

@@ -87,10 +87,6 @@ public final class FlotillaSession implements MovableSession {
         this.runner = new StatementRunner(connection);
     }
 
-    FlotillaDatabase database() {
-        return database;
-    }
-
     /** Returns the current session of H2. It changes when the session moves to another mirror. */
     public SessionLocal h2Session() {
         return connection.session();

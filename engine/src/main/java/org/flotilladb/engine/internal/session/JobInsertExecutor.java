@@ -10,6 +10,7 @@ import java.util.function.Function;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
 import org.flotilladb.engine.internal.h2.CompositeValues;
+import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
@@ -17,7 +18,6 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Parameter;
-import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
 import org.h2.value.Value;
 
@@ -139,7 +139,7 @@ final class JobInsertExecutor implements JobInserts {
             return;
         }
         int columns = rows.get(0).length;
-        SessionLocal local = (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
+        SessionLocal local = H2Sessions.of(h2);
         String sql = insert.sql(rowsPerStatement);
         // A comment in a row can give the text for several rows another meaning than the one that the session has
         // checked.

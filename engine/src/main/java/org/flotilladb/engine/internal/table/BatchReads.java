@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**

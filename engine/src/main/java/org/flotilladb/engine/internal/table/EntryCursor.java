@@ -7,17 +7,16 @@ import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.EntryLayout;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex.RowsAhead;
 import org.flotilladb.engine.internal.pushdown.Search;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ReferenceCursor;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
-import org.h2.index.Cursor;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
@@ -26,7 +25,7 @@ import org.h2.result.SearchRow;
  * A cursor over index entries. It reads their rows when the {@link RowUse} says so: in batches, each larger than the one before. Used by
  * the thread of the session.
  */
-final class EntryCursor implements Cursor, RowsAhead {
+final class EntryCursor implements RowsAhead {
     private static final int FIRST_BATCH = 16;
     private static final int MAX_BATCH = 512;
 
@@ -197,11 +196,6 @@ final class EntryCursor implements Cursor, RowsAhead {
     @Override
     public SearchRow getSearchRow() {
         return current == null || current.stored == null ? current : current.stored;
-    }
-
-    @Override
-    public boolean previous() {
-        throw DbException.getUnsupportedException("previous");
     }
 
     @Override

@@ -1,8 +1,8 @@
 package org.flotilladb.engine.internal.table;
 
 import org.flotilladb.engine.internal.codec.EntryLayout;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;

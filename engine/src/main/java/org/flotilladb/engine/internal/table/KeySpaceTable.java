@@ -10,7 +10,6 @@ import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
 import org.flotilladb.engine.internal.h2.CancellableMatch;
@@ -24,6 +23,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.ErrorCode;
@@ -535,6 +535,17 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     @Override
     public List<Index> getIndexes() {
         return indexes;
+    }
+
+    /** Returns a new list of the indexes that have entries in the key space. */
+    public List<EntryIndex> entryIndexes() {
+        List<EntryIndex> found = new ArrayList<>();
+        for (Index index : getIndexes()) {
+            if (index instanceof EntryIndex entries) {
+                found.add(entries);
+            }
+        }
+        return found;
     }
 
     @Override

@@ -6,13 +6,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.EntryLayout;
-import org.flotilladb.engine.internal.codec.KeyBytes;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
 import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
 import org.flotilladb.engine.internal.pushdown.Search;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -442,7 +442,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     /** A cursor over a range of rows. Decodes a row when H2 asks for it. */
-    private final class Rows implements Cursor, RowsAhead {
+    private final class Rows implements RowsAhead {
         private static final int MAX_BYTES_AHEAD = 1 << 20;
 
         private final SessionLocal session;
@@ -494,11 +494,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
                 throw SqlErrorConverter.convert(e);
             }
             return !ended;
-        }
-
-        @Override
-        public boolean previous() {
-            throw DbException.getUnsupportedException("previous");
         }
 
         @Override

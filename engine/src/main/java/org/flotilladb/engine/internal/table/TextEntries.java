@@ -3,11 +3,10 @@ package org.flotilladb.engine.internal.table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.flotilladb.engine.internal.codec.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
-import org.h2.index.Index;
 import org.h2.result.Row;
 
 /** The entries of the indexes that {@link TextIndexes} guards. Stateless. */
@@ -19,13 +18,8 @@ public final class TextEntries {
     /** Returns these indexes of a session's mirror. */
     public static List<EntryIndex> indexes(SessionLocal session) {
         List<EntryIndex> found = new ArrayList<>();
-        for (KeySpaceTable table : KeySpaceTable.all(session)) {
-            for (Index index : table.getIndexes()) {
-                if (index instanceof EntryIndex entries && entries.ordersTexts()) {
-                    found.add(entries);
-                }
-            }
-        }
+        KeySpaceTable.all(session).forEach(table -> found.addAll(table.entryIndexes()));
+        found.removeIf(index -> !index.ordersTexts());
         return found;
     }
 

@@ -2,20 +2,16 @@ package org.flotilladb.server.node.access;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.Arrays;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import org.flotilladb.base.Digests;
 import org.flotilladb.proto.login.ScramVerifier;
 
 /** Derives the values of logins that must be equal at all nodes and after a restart, and that no client can compute. Immutable. */
 final class LoginSecret {
-    private static final String HMAC = "HmacSHA256";
-
-    private final SecretKeySpec key;
+    private final byte[] key;
 
     LoginSecret(byte[] secret) {
-        this.key = new SecretKeySpec(secret, HMAC);
+        this.key = secret.clone();
     }
 
     /** The salt of a user without a stored one. */
@@ -39,12 +35,6 @@ final class LoginSecret {
     }
 
     private byte[] sign(String text) {
-        try {
-            Mac mac = Mac.getInstance(HMAC);
-            mac.init(key);
-            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no " + HMAC, e);
-        }
+        return Digests.hmac(key, text.getBytes(StandardCharsets.UTF_8));
     }
 }

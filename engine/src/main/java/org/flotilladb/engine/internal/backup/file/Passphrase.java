@@ -12,10 +12,9 @@ import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
+import org.flotilladb.base.Digests;
 
 /**
  * Derives the keys of encrypted backups. A passphrase is its bytes as UTF-8, whatever the locale. Earlier releases let the locale decode
@@ -145,7 +144,7 @@ public final class Passphrase {
         // The key depends on the whole header, so no block can be read after a change of the header.
         return seal == null
                 ? null
-                : new BlockCipher(hmac(key(formOf(seal), seal.salt(), seal.iterations()), header.toBytes()));
+                : new BlockCipher(Digests.hmac(key(formOf(seal), seal.salt(), seal.iterations()), header.toBytes()));
     }
 
     /** Returns the cipher of an existing file, or null if it is not encrypted. Throws if the passphrase does not fit. */
@@ -197,17 +196,7 @@ public final class Passphrase {
     }
 
     private static byte[] check(byte[] key) {
-        return Arrays.copyOf(hmac(key, CHECK), Seal.FIELD_BYTES);
-    }
-
-    private static byte[] hmac(byte[] key, byte[] message) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
-            return mac.doFinal(message);
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no HMAC with SHA-256", e);
-        }
+        return Arrays.copyOf(Digests.hmac(key, CHECK), Seal.FIELD_BYTES);
     }
 
     private static byte[] random() {

@@ -10,7 +10,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,8 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import org.flotilladb.base.Digests;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the keys of this process, and signs requests with Signature Version 4. Immutable. */
@@ -129,9 +127,10 @@ final class AwsCredentials {
         String scope = time.substring(0, 8) + "/" + region + "/s3/aws4_request";
         byte[] key = ("AWS4" + secret).getBytes(UTF_8);
         for (String part : scope.split("/", -1)) {
-            key = hmac(key, part);
+            key = Digests.hmac(key, part.getBytes(UTF_8));
         }
-        byte[] signature = hmac(key, String.join("\n", ALGORITHM, time, scope, sha256(UTF_8.encode(request))));
+        String signed = String.join("\n", ALGORITHM, time, scope, sha256(UTF_8.encode(request)));
+        byte[] signature = Digests.hmac(key, signed.getBytes(UTF_8));
         String fields = " Credential=" + keyId + "/" + scope + ", SignedHeaders=" + names + ", Signature=";
         headers.put("authorization", ALGORITHM + fields + HexFormat.of().formatHex(signature));
         headers.remove("host");
@@ -152,22 +151,8 @@ final class AwsCredentials {
     }
 
     private static String sha256(ByteBuffer bytes) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(bytes.duplicate());
-            return HexFormat.of().formatHex(digest.digest());
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no SHA-256", e);
-        }
-    }
-
-    private static byte[] hmac(byte[] key, String message) {
-        try {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, mac.getAlgorithm()));
-            return mac.doFinal(message.getBytes(UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no HMAC with SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
+        digest.update(bytes.duplicate());
+        return HexFormat.of().formatHex(digest.digest());
     }
 }

@@ -1,8 +1,8 @@
-package org.flotilladb.engine.internal.codec;
+package org.flotilladb.engine.keyspace;
 
 import java.util.Arrays;
 
-/** Builds keys whose byte order is the order of the encoded values. Not thread-safe. */
+/** Builds keys whose byte order is the order of the encoded values. A change here changes the stored format. Not thread-safe. */
 public final class KeyBytes {
     private static final int FIRST_BYTES = 48;
 
@@ -96,7 +96,7 @@ public final class KeyBytes {
         return count <= Long.BYTES && key.length == at + 1 + count;
     }
 
-    KeyBytes addLong(long value) {
+    public KeyBytes addLong(long value) {
         for (int i = 7; i >= 0; i--) {
             add((int) (value >>> (8 * i)));
         }
@@ -110,12 +110,12 @@ public final class KeyBytes {
         return this;
     }
 
-    int size() {
+    public int size() {
         return size;
     }
 
     /** Inverts all bytes from {@code from}, for descending order. */
-    void invertFrom(int from) {
+    public void invertFrom(int from) {
         for (int i = from; i < size; i++) {
             bytes[i] = (byte) ~bytes[i];
         }
