@@ -5,11 +5,15 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Hides that Windows cannot sync a directory and has no POSIX permissions. There a rename is as durable as the journal
@@ -31,6 +35,19 @@ public final class LocalFiles {
     public static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         syncParent(to);
+    }
+
+    /** Deletes a file, or a directory with its content, if it exists. Not durable. */
+    public static void deleteTree(Path root) throws IOException {
+        List<Path> all;
+        try (Stream<Path> paths = Files.walk(root)) {
+            all = paths.sorted(Comparator.reverseOrder()).toList();
+        } catch (NoSuchFileException e) {
+            return;
+        }
+        for (Path path : all) {
+            Files.delete(path);
+        }
     }
 
     /** Makes the content of a file durable. */

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli;
 
+import static org.flotilladb.server.cli.common.UsageException.require;
+
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -8,7 +10,6 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.tools.bench.BenchmarkRunner;
 import org.flotilladb.tools.bench.BenchmarkWorkload;
@@ -193,12 +194,6 @@ final class BenchCommand implements Callable<Integer> {
                     .run(() -> connections.openWithOwnDriver(url), () -> connections.open(against), System.out);
         }
         return 0;
-    }
-
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new UsageException(otherwise);
-        }
     }
 
     private static final class WorkloadName implements ITypeConverter<BenchmarkWorkload> {

@@ -1,5 +1,7 @@
 package org.flotilladb.server.cli;
 
+import static org.flotilladb.server.cli.common.UsageException.require;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -9,7 +11,6 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.tools.history.ClientHistory;
@@ -181,12 +182,6 @@ final class HistoryCommand implements Callable<Integer> {
             throw new CliException("the history violates its isolation level");
         }
         return 0;
-    }
-
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new UsageException(otherwise);
-        }
     }
 
     private static <E extends Enum<E>> E constant(E[] constants, String name, String what) {

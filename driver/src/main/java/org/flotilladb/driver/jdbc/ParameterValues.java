@@ -70,10 +70,10 @@ final class ParameterValues {
      */
     static Value object(Connection h2, int parameter, Object object, int type) throws SQLException {
         Value lob = lob(parameter, object);
-        if (type == Value.UNKNOWN) {
-            return lob != null ? lob : ofType(h2, object, type);
-        }
         Value value = lob != null ? lob : ofType(h2, object, type);
+        if (type == Value.UNKNOWN) {
+            return value;
+        }
         JdbcConnection own = own(h2);
         return converted(() -> value.convertTo(type, own));
     }

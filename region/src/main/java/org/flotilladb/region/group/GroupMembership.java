@@ -220,7 +220,8 @@ public final class GroupMembership {
         peers.set(at, peers.get(at).toBuilder().setRole(role).build());
     }
 
-    private static Region next(Region region, List<Peer> peers) {
+    /** The record of a group with these peers, in the next version of its membership. */
+    public static Region next(Region region, List<Peer> peers) {
         return region.toBuilder()
                 .clearPeers()
                 .addAllPeers(peers)

@@ -7,4 +7,10 @@ public final class UsageException extends CliException {
     public UsageException(String message) {
         super(message);
     }
+
+    public static void require(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new UsageException(otherwise);
+        }
+    }
 }

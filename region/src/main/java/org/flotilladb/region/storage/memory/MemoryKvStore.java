@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import org.flotilladb.region.runtime.ChangeBatch;
+import org.flotilladb.region.runtime.ChangeBatch.Change;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.memory.OrderedTree.Node;
@@ -17,7 +19,7 @@ public final class MemoryKvStore implements KvStore {
 
     private volatile Node[] roots;
     private long edits;
-    private final TreeMap<String, Batch> collections = new TreeMap<>();
+    private final TreeMap<String, ChangeBatch> collections = new TreeMap<>();
 
     public MemoryKvStore() {
         Node[] first = new Node[FAMILIES.length];
@@ -54,21 +56,21 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public KvBatch batch() {
-        return new Batch();
+        return new ChangeBatch();
     }
 
     @Override
     public synchronized void write(KvBatch batch) {
         long edit = ++edits;
         Node[] next = roots.clone();
-        for (Change change : ((Batch) batch).changes) {
-            int family = change.family.ordinal();
-            if (change.end != null) {
-                next[family] = removeRange(next[family], change.key, change.end, edit);
-            } else if (change.value == null) {
-                next[family] = OrderedTree.remove(next[family], change.key, edit);
+        for (Change change : ((ChangeBatch) batch).changes()) {
+            int family = change.family().ordinal();
+            if (change.end() != null) {
+                next[family] = removeRange(next[family], change.key(), change.end(), edit);
+            } else if (change.value() == null) {
+                next[family] = OrderedTree.remove(next[family], change.key(), edit);
             } else {
-                next[family] = OrderedTree.put(next[family], change.key, change.value, edit);
+                next[family] = OrderedTree.put(next[family], change.key(), change.value(), edit);
             }
         }
         roots = next;
@@ -100,7 +102,7 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public synchronized Collection collect(String name) {
-        Batch rows = new Batch();
+        ChangeBatch rows = new ChangeBatch();
         collections.put(name, rows);
         return new Collection() {
             @Override
@@ -118,7 +120,7 @@ public final class MemoryKvStore implements KvStore {
 
     @Override
     public synchronized void ingest(String name) {
-        Batch rows = collections.get(name);
+        ChangeBatch rows = collections.get(name);
         if (rows == null) {
             throw new StorageException(StorageException.Kind.CORRUPT, "unknown collection " + name);
         }
@@ -244,32 +246,6 @@ public final class MemoryKvStore implements KvStore {
 
         @Override
         public void close() {}
-    }
-
-    private record Change(Family family, byte[] key, byte[] value, byte[] end) {}
-
-    private static final class Batch implements KvBatch {
-        private final List<Change> changes = new ArrayList<>();
-
-        @Override
-        public void put(Family family, byte[] key, byte[] value) {
-            changes.add(new Change(family, key, value, null));
-        }
-
-        @Override
-        public void delete(Family family, byte[] key) {
-            changes.add(new Change(family, key, null, null));
-        }
-
-        @Override
-        public void deleteRange(Family family, byte[] start, byte[] end) {
-            changes.add(new Change(family, start, null, end));
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return changes.isEmpty();
-        }
     }
 
     /** A path from the root to an entry of a leaf. */

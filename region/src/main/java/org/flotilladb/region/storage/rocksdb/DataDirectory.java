@@ -9,7 +9,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Properties;
 import java.util.Set;
@@ -271,11 +270,7 @@ public final class DataDirectory implements AutoCloseable {
             for (String name : STORE_FILES) {
                 Path part = path.resolve(name);
                 if (Files.exists(part)) {
-                    try (Stream<Path> files = Files.walk(part)) {
-                        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                            Files.delete(file);
-                        }
-                    }
+                    LocalFiles.deleteTree(part);
                 }
             }
             // The files that were allowed next to a database must not make the directory look like a wrong one.

@@ -3,10 +3,7 @@ package org.flotilladb.region.storage.rocksdb;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -102,11 +99,11 @@ public final class DatabaseRepair {
     private static void finish(Path database) throws IOException {
         Path copied = beside(database, ".copied");
         if (Files.exists(copied)) {
-            delete(database);
+            LocalFiles.deleteTree(database);
             LocalFiles.rename(copied, database);
         }
-        delete(beside(database, ".copying"));
-        delete(beside(database, ".copying.incoming"));
+        LocalFiles.deleteTree(beside(database, ".copying"));
+        LocalFiles.deleteTree(beside(database, ".copying.incoming"));
     }
 
     private static boolean canBeCopied(Path database, long usableBytes) throws IOException {
@@ -141,8 +138,8 @@ public final class DatabaseRepair {
                     database,
                     e.getMessage());
         }
-        delete(copying);
-        delete(beside(database, ".copying.incoming"));
+        LocalFiles.deleteTree(copying);
+        LocalFiles.deleteTree(beside(database, ".copying.incoming"));
         return false;
     }
 
@@ -154,17 +151,5 @@ public final class DatabaseRepair {
             }
         }
         return total;
-    }
-
-    private static void delete(Path directory) throws IOException {
-        List<Path> all;
-        try (Stream<Path> paths = Files.walk(directory)) {
-            all = paths.sorted(Comparator.reverseOrder()).toList();
-        } catch (NoSuchFileException e) {
-            return;
-        }
-        for (Path path : all) {
-            Files.delete(path);
-        }
     }
 }

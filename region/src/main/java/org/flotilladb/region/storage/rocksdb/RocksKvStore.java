@@ -7,6 +7,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.flotilladb.region.runtime.ChangeBatch;
+import org.flotilladb.region.runtime.ChangeBatch.Change;
 import org.flotilladb.region.runtime.DataCompactor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
@@ -289,13 +291,13 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public KvBatch batch() {
-        return new Batch();
+        return new ChangeBatch();
     }
 
     @Override
     public void write(KvBatch batch) {
         int slot = users.enter();
-        try (WriteBatch writes = ((Batch) batch).toWriteBatch()) {
+        try (WriteBatch writes = toWriteBatch(((ChangeBatch) batch).changes())) {
             snapshots.beginChange();
             try {
                 db.write(unsynced, writes);
@@ -574,56 +576,26 @@ public final class RocksKvStore implements KvStore {
         }
     }
 
-    /**
-     * Keeps the changes on the Java heap until they are written, so that a batch that is never written uses no native
-     * memory.
-     */
-    private final class Batch implements KvBatch {
-        private record Change(Family family, byte[] key, byte[] value, byte[] end) {}
-
-        private final List<Change> changes = new ArrayList<>();
-
-        WriteBatch toWriteBatch() throws RocksDBException {
-            long sizeBytes = 0;
-            for (Change change : changes) {
-                sizeBytes += change.key.length + (change.value == null ? 0 : change.value.length);
-            }
-            WriteBatch batch = MallocArenas.newBatch(sizeBytes);
-            for (Change change : changes) {
-                ColumnFamilyHandle handle = handles[change.family.ordinal()];
-                if (change.end != null) {
-                    batch.deleteRange(handle, change.key, change.end);
-                    if (change.family == Family.WRITE) {
-                        // Rows are deleted in all their families at once.
-                        compactor.noteGarbage(change.key, change.end, approximateSizeBytes(change.key, change.end));
-                    }
-                } else if (change.value == null) {
-                    batch.delete(handle, change.key);
-                } else {
-                    batch.put(handle, change.key, change.value);
+    private WriteBatch toWriteBatch(List<Change> changes) throws RocksDBException {
+        long sizeBytes = 0;
+        for (Change change : changes) {
+            sizeBytes += change.key().length + (change.value() == null ? 0 : change.value().length);
+        }
+        WriteBatch batch = MallocArenas.newBatch(sizeBytes);
+        for (Change change : changes) {
+            ColumnFamilyHandle handle = handles[change.family().ordinal()];
+            if (change.end() != null) {
+                batch.deleteRange(handle, change.key(), change.end());
+                if (change.family() == Family.WRITE) {
+                    // Rows are deleted in all their families at once.
+                    compactor.noteGarbage(change.key(), change.end(), approximateSizeBytes(change.key(), change.end()));
                 }
+            } else if (change.value() == null) {
+                batch.delete(handle, change.key());
+            } else {
+                batch.put(handle, change.key(), change.value());
             }
-            return batch;
         }
-
-        @Override
-        public void put(Family family, byte[] key, byte[] value) {
-            changes.add(new Change(family, key, value, null));
-        }
-
-        @Override
-        public void delete(Family family, byte[] key) {
-            changes.add(new Change(family, key, null, null));
-        }
-
-        @Override
-        public void deleteRange(Family family, byte[] start, byte[] end) {
-            changes.add(new Change(family, start, null, end));
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return changes.isEmpty();
-        }
+        return batch;
     }
 }

@@ -66,12 +66,7 @@ public final class MergeTransitions {
 
     /** Whether the target's record lists the source as merged into it. Peers of the source may still exist. */
     public static boolean names(Region target, long sourceId) {
-        for (MergedRegion each : target.getMergedList()) {
-            if (each.getRegionId() == sourceId) {
-                return true;
-            }
-        }
-        return false;
+        return target.getMergedList().stream().anyMatch(each -> each.getRegionId() == sourceId);
     }
 
     /**

@@ -177,9 +177,7 @@ public final class RegionData {
         bury(
                 batch,
                 source.getId(),
-                Tombstone.newBuilder()
-                        .setPeerId(peerId)
-                        .setConfVersion(source.getEpoch().getConfVersion())
+                newTombstone(peerId, source, 0, 0)
                         .setRegion(source)
                         .setMerged(true)
                         .build());

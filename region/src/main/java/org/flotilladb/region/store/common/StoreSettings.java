@@ -19,7 +19,7 @@ import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
 
 /** The settings of a Store. Immutable; the {@code with} methods return a changed copy. */
-public final class StoreSettings {
+public final class StoreSettings implements Cloneable {
     private static final int DEFAULT_MAX_QUEUED = 20_000;
     private static final long DEFAULT_BLOCK_BYTES = 4L << 20;
 
@@ -61,28 +61,13 @@ public final class StoreSettings {
     }
 
     private StoreSettings with(Consumer<StoreSettings> change) {
-        StoreSettings copy = new StoreSettings(nodeId, nodeAddresses, groups, callerRuns);
-        copy.usableBytes = usableBytes;
-        copy.minUsableBytes = minUsableBytes;
-        copy.capacityBytes = capacityBytes;
-        copy.processorPercent = processorPercent;
-        copy.logs = logs;
-        copy.members = members;
-        copy.checks = checks;
-        copy.splits = splits;
-        copy.placement = placement;
-        copy.labels = labels;
-        copy.role = role;
-        copy.blocks = blocks;
-        copy.foundedByAll = foundedByAll;
-        copy.ephemeral = ephemeral;
-        copy.highestVersion = highestVersion;
-        copy.failPoints = failPoints;
-        copy.background = background;
-        copy.commits = commits;
-        copy.rowPrograms = rowPrograms;
-        change.accept(copy);
-        return copy;
+        try {
+            StoreSettings copy = (StoreSettings) super.clone();
+            change.accept(copy);
+            return copy;
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /**

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.flotilladb.proto.GroupMessage;
-import org.flotilladb.proto.MergedRegion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEntry;
 import org.flotilladb.region.store.cluster.PlacementConnection;
@@ -123,11 +122,6 @@ public final class MergedRegionTracker {
 
     /** A removed peer counts as present until its removal is durable. */
     private boolean areAllRemoved(Region target) {
-        for (MergedRegion each : target.getMergedList()) {
-            if (regions.hasRegion(each.getRegionId())) {
-                return false;
-            }
-        }
-        return true;
+        return target.getMergedList().stream().noneMatch(each -> regions.hasRegion(each.getRegionId()));
     }
 }

@@ -18,6 +18,7 @@ import org.flotilladb.proto.StoreInfo;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.Tombstone;
+import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.FailPoints;
@@ -244,12 +245,7 @@ public final class MajorityRecovery {
 
     /** The record of a group with this peer as its only member. */
     private static Region alone(Region group, Peer peer) {
-        return group.toBuilder()
-                .clearPeers()
-                .addPeers(peer.toBuilder().clearRole())
-                .setEpoch(group.getEpoch().toBuilder()
-                        .setConfVersion(group.getEpoch().getConfVersion() + 1))
-                .build();
+        return GroupMembership.next(group, List.of(peer.toBuilder().clearRole().build()));
     }
 
     private void write(SurvivingStore store, boolean keepsPlacement, PlacementSnapshot state) {
@@ -292,11 +288,7 @@ public final class MajorityRecovery {
     }
 
     private static Tombstone tombstone(Region region, long peerId) {
-        return Tombstone.newBuilder()
-                .setPeerId(peerId)
-                .setConfVersion(region.getEpoch().getConfVersion())
-                .setRegion(region)
-                .build();
+        return RegionData.newTombstone(peerId, region, 0, 0).setRegion(region).build();
     }
 
     private KnownCluster known(SurvivingStore store, PlacementSnapshot state) {

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import org.flotilladb.region.runtime.ChangeBatch;
+import org.flotilladb.region.runtime.ChangeBatch.Change;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.RandomSource;
@@ -96,8 +98,10 @@ public final class SimKvStore implements KvStore {
         unsynced.clear();
         collections.values().forEach(rows -> {
             if (!rows.finished) {
-                rows.changes
-                        .subList(random.nextInt(rows.changes.size() + 1), rows.changes.size())
+                rows.changes()
+                        .subList(
+                                random.nextInt(rows.changes().size() + 1),
+                                rows.changes().size())
                         .clear();
             }
         });
@@ -231,7 +235,7 @@ public final class SimKvStore implements KvStore {
         }
         Batch written = (Batch) batch;
         written.replay(live);
-        written.changes.forEach(change -> damaged.replaced(change.family, change.key, change.end));
+        written.changes().forEach(change -> damaged.replaced(change.family(), change.key(), change.end()));
         unsynced.add(written);
         maybeCrash("data write");
     }
@@ -262,45 +266,22 @@ public final class SimKvStore implements KvStore {
     @Override
     public void close() {}
 
-    private static final class Batch implements KvBatch {
-        private record Change(Family family, byte[] key, byte[] value, byte[] end) {}
-
-        private final List<Change> changes = new ArrayList<>();
+    private static final class Batch extends ChangeBatch {
         /** Whether the files of a collection are on the disk. */
         private boolean finished;
 
         void replay(KvStore store) {
             KvBatch batch = store.batch();
-            for (Change change : changes) {
-                if (change.end != null) {
-                    batch.deleteRange(change.family, change.key, change.end);
-                } else if (change.value == null) {
-                    batch.delete(change.family, change.key);
+            for (Change change : changes()) {
+                if (change.end() != null) {
+                    batch.deleteRange(change.family(), change.key(), change.end());
+                } else if (change.value() == null) {
+                    batch.delete(change.family(), change.key());
                 } else {
-                    batch.put(change.family, change.key, change.value);
+                    batch.put(change.family(), change.key(), change.value());
                 }
             }
             store.write(batch);
-        }
-
-        @Override
-        public void put(Family family, byte[] key, byte[] value) {
-            changes.add(new Change(family, key, value, null));
-        }
-
-        @Override
-        public void delete(Family family, byte[] key) {
-            changes.add(new Change(family, key, null, null));
-        }
-
-        @Override
-        public void deleteRange(Family family, byte[] start, byte[] end) {
-            changes.add(new Change(family, start, null, end));
-        }
-
-        @Override
-        public boolean isEmpty() {
-            return changes.isEmpty();
         }
     }
 }
