@@ -151,21 +151,12 @@ public final class DatabaseAccess {
     }
 
     /**
-     * The commits of this process on a database.
-     *
-     * @param retries the number of requests that were repeated because a Region had split, moved or lost its leader
+     * Returns how many requests this process has repeated because a Region had split, moved or lost its leader; 0 if the
+     * database is not open.
      */
-    public record CommitCounts(long onePhase, long twoPhase, long retries) {}
-
-    /** Returns the counts of an open database, or zeros if it is not open. */
-    public static CommitCounts commitCounts(String url) throws SQLException {
+    public static long retries(String url) throws SQLException {
         KeySpace keySpace = OpenDatabases.keySpace(JdbcUrl.parse(url, null));
-        return keySpace instanceof RegionKeySpace regions
-                ? new CommitCounts(
-                        regions.client().onePhaseCommits(),
-                        regions.client().twoPhaseCommits(),
-                        regions.client().retries())
-                : new CommitCounts(0, 0, 0);
+        return keySpace instanceof RegionKeySpace regions ? regions.client().retries() : 0;
     }
 
     /**

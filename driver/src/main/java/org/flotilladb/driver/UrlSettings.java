@@ -189,16 +189,4 @@ final class UrlSettings {
         }
         return all.toArray(new DriverPropertyInfo[0]);
     }
-
-    /** Returns the lines of the table of settings in docs/reference.md. */
-    static List<String> table() {
-        List<String> lines = new ArrayList<>(List.of("| setting | default | what it does |", "| --- | --- | --- |"));
-        for (UrlSetting setting : UrlSetting.values()) {
-            String only = setting.scope().forms("`", "`");
-            String defaultValue = setting.defaultValue().isEmpty() ? "" : "`" + setting.defaultValue() + "`";
-            lines.add("| `" + setting.key() + "` | " + defaultValue + " | " + setting.description()
-                    + (only.isEmpty() ? "" : " (" + only + " only)") + " |");
-        }
-        return lines;
-    }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +48,7 @@ class UrlSettingsTest {
     @Test
     void referencePageListsAllSettings() throws Exception {
         List<String> page = Files.readAllLines(Path.of(System.getProperty("flotilla.root"), "docs", "reference.md"));
-        List<String> table = UrlSettings.table();
+        List<String> table = table();
         int at = page.indexOf(table.get(0));
         assertTrue(at >= 0, "docs/reference.md should have this table:\n" + String.join("\n", table));
         assertEquals(
@@ -173,5 +174,17 @@ class UrlSettingsTest {
     void autoServerIsRejectedWithAlternative() {
         SQLException e = assertThrows(SQLException.class, () -> UrlSettings.find("AUTO_SERVER"));
         assertTrue(e.getMessage().contains("./flotilla server"), e.getMessage());
+    }
+
+    /** Returns the lines of the table of settings in docs/reference.md. */
+    private static List<String> table() {
+        List<String> lines = new ArrayList<>(List.of("| setting | default | what it does |", "| --- | --- | --- |"));
+        for (UrlSetting setting : UrlSetting.values()) {
+            String only = setting.scope().forms("`", "`");
+            String defaultValue = setting.defaultValue().isEmpty() ? "" : "`" + setting.defaultValue() + "`";
+            lines.add("| `" + setting.key() + "` | " + defaultValue + " | " + setting.description()
+                    + (only.isEmpty() ? "" : " (" + only + " only)") + " |");
+        }
+        return lines;
     }
 }

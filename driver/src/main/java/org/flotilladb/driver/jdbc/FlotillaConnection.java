@@ -44,7 +44,9 @@ import org.h2.message.DbException;
 public final class FlotillaConnection implements Connection {
     private final SqlSession session;
     private final StatementExecutor statements;
+    /** The URL this connection was opened with, without settings. */
     private final String url;
+
     private final Runnable validation;
     private final HealthCheck health;
     private final BooleanSupplier aloneInMemory;
@@ -228,11 +230,6 @@ public final class FlotillaConnection implements Connection {
     /** Returns the connection that the user has: this one, or the handle of a pool. */
     Connection lent() {
         return lent;
-    }
-
-    /** The URL this connection was opened with, without settings. */
-    public String url() {
-        return url;
     }
 
     @Override

@@ -1,13 +1,11 @@
 package org.flotilladb.driver.metrics;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.SqlCounters;
@@ -259,18 +257,5 @@ public record FlotillaMetric(
     /** Micrometer's registry for Prometheus derives the same name. */
     public String prometheusName() {
         return name.replace('.', '_') + (unit.base.isEmpty() ? "" : "_" + unit.base) + (isCounter ? "_total" : "");
-    }
-
-    /** The lines of the table in docs/reference.md. */
-    public static List<String> table() {
-        List<String> lines =
-                new ArrayList<>(List.of("| Prometheus | Status and JMX | Of | Meaning |", "| --- | --- | --- | --- |"));
-        for (FlotillaMetric metric : ALL) {
-            lines.add("| `" + metric.prometheusName() + (metric.label.isEmpty() ? "" : "{" + metric.label + "}")
-                    + "` | "
-                    + metric.series.stream().map(each -> "`" + each.key + "`").collect(Collectors.joining(", "))
-                    + " | " + lower(metric.scope) + " | " + metric.help + " |");
-        }
-        return lines;
     }
 }

@@ -82,17 +82,6 @@ public final class NettyServer implements AutoCloseable {
     }
 
     /**
-     * Binds the address and accepts connections.
-     *
-     * @throws BindException if the address is in use, or does not belong to this machine
-     */
-    public static NettyServer bind(
-            NettyThreads threads, InetSocketAddress address, HandshakePolicy policy, MessageHandler handler)
-            throws IOException {
-        return bind(threads, address, policy, ServerSecurity.NONE, handler);
-    }
-
-    /**
      * Binds the address and accepts connections, with encryption and a login if there are certificates.
      *
      * @throws BindException if the address is in use, or does not belong to this machine

@@ -35,11 +35,6 @@ public final class NettyTransport implements MessageTransport {
     private volatile boolean closed;
     private volatile String loginEnd;
 
-    /** Opens connections without encryption. */
-    public NettyTransport(NettyThreads threads, HandshakePolicy policy, Runnable onClose) {
-        this(threads, policy, ClientSecurity.NONE, onClose);
-    }
-
     /** @param onClose runs when the transport is closed; closes the threads if no other component uses them */
     public NettyTransport(NettyThreads threads, HandshakePolicy policy, ClientSecurity security, Runnable onClose) {
         this(threads, policy, security, onClose, new ConcurrentHashMap<>());

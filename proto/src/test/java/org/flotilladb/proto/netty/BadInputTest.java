@@ -46,7 +46,8 @@ class BadInputTest {
             .build();
 
     private final NettyThreads threads = new NettyThreads("test-bad", 2);
-    private final NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, () -> {});
+    private final NettyTransport transport =
+            new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {});
     private final AtomicInteger messages = new AtomicInteger();
     private final BlockingQueue<MessageHandler.Responder> held = new LinkedBlockingQueue<>();
 

@@ -34,7 +34,8 @@ class CallerDrivenLoopTest {
 
     private final NettyThreads serverThreads = new NettyThreads("test-server", 1);
     private final NettyThreads threads = NettyThreads.ofClient("test-client");
-    private final NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, threads::close);
+    private final NettyTransport transport =
+            new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, threads::close);
     private final CompletableFuture<Void> held = new CompletableFuture<>();
     private NettyServer server;
 
@@ -44,6 +45,7 @@ class CallerDrivenLoopTest {
                 serverThreads,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 HandshakePolicy.CLIENT,
+                ServerSecurity.NONE,
                 new MessageHandler() {
                     @Override
                     public void onMessage(Envelope message) {}

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 class ClientHandshakeTest {
     private final NettyThreads threads = new NettyThreads("test", 2);
     private final ClientHandshake handshake = new ClientHandshake();
-    private final NettyTransport transport = new NettyTransport(threads, handshake, () -> {});
+    private final NettyTransport transport = new NettyTransport(threads, handshake, ClientSecurity.NONE, () -> {});
     private final List<Node> nodes = new ArrayList<>();
 
     @AfterEach
@@ -142,7 +142,11 @@ class ClientHandshakeTest {
         Node(long clusterId, int port) throws IOException {
             this.clusterId = new AtomicLong(clusterId);
             server = NettyServer.bind(
-                    threads, new InetSocketAddress(InetAddress.getLoopbackAddress(), port), this, this);
+                    threads,
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                    this,
+                    ServerSecurity.NONE,
+                    this);
             nodes.add(this);
         }
 

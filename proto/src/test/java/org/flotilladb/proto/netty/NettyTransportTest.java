@@ -51,7 +51,8 @@ class NettyTransportTest {
     private static final long LONG_MS = 30_000;
 
     private final NettyThreads threads = new NettyThreads("test-net", 2);
-    private final NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, () -> {});
+    private final NettyTransport transport =
+            new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {});
 
     private final Socket deaf = new Socket();
 
@@ -85,7 +86,7 @@ class NettyTransportTest {
             Envelope message = Envelope.newBuilder()
                     .setRaft(RaftBatch.getDefaultInstance())
                     .build();
-            NettyTransport ofNode = new NettyTransport(threads, new AsNode(), () -> {});
+            NettyTransport ofNode = new NettyTransport(threads, new AsNode(), ClientSecurity.NONE, () -> {});
             Outcome connected = new Outcome();
             ofNode.request(address(server), STATUS_REQUEST, LONG_MS, connected);
             assertEquals(status(2), connected.get());
@@ -99,7 +100,7 @@ class NettyTransportTest {
     @Test
     void closingServerEndsConnectionsThatAreBeingOpened() throws Exception {
         for (int round = 0; round < 500; round++) {
-            try (NettyTransport ofNode = new NettyTransport(threads, new AsNode(), () -> {})) {
+            try (NettyTransport ofNode = new NettyTransport(threads, new AsNode(), ClientSecurity.NONE, () -> {})) {
                 NettyServer server = serve(0, new Node());
                 String address = address(server);
                 ofNode.request(address, STATUS_REQUEST, LONG_MS, new Outcome());
@@ -132,8 +133,12 @@ class NettyTransportTest {
             }
         };
         try (NettyServer server = NettyServer.bind(
-                        threads, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), new AsNode(), node);
-                NettyTransport ofNode = new NettyTransport(threads, new AsNode(), () -> {})) {
+                        threads,
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        new AsNode(),
+                        ServerSecurity.NONE,
+                        node);
+                NettyTransport ofNode = new NettyTransport(threads, new AsNode(), ClientSecurity.NONE, () -> {})) {
             Outcome ofPeer = new Outcome();
             ofNode.request(address(server), STATUS_REQUEST, LONG_MS, ofPeer);
             try {
@@ -207,7 +212,8 @@ class NettyTransportTest {
     @Test
     void handlerWithoutMemoryReceivesFailureLater() throws Exception {
         try (NettyServer server = serve(0, new Node());
-                NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, () -> {})) {
+                NettyTransport transport =
+                        new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {})) {
             for (int errors = 0; errors < 3; errors++) {
                 WithoutMemory handler = new WithoutMemory(errors);
                 transport.request(address(server), STATUS_REQUEST, LONG_MS, handler);
@@ -312,7 +318,11 @@ class NettyTransportTest {
             }
         };
         try (NettyServer server = NettyServer.bind(
-                threads, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), hostile, new Node())) {
+                threads,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                hostile,
+                ServerSecurity.NONE,
+                new Node())) {
             Failure failure = ask(address(server), STATUS_REQUEST, LONG_MS).failure();
             assertEquals(Failure.Kind.REFUSED, failure.kind());
             assertTrue(failure.message().contains("it is not a member"), failure.message());
@@ -335,12 +345,16 @@ class NettyTransportTest {
             }
         };
         try (NettyServer server = NettyServer.bind(
-                threads, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), later, new Node())) {
+                threads,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                later,
+                ServerSecurity.NONE,
+                new Node())) {
             Failure failure = ask(address(server), STATUS_REQUEST, LONG_MS).failure();
             assertEquals(Failure.Kind.REFUSED, failure.kind());
             assertTrue(failure.message().contains("use the same version"), failure.message());
         }
-        NettyTransport newer = new NettyTransport(threads, later, () -> {});
+        NettyTransport newer = new NettyTransport(threads, later, ClientSecurity.NONE, () -> {});
         try (NettyServer server = serve(0, new Node())) {
             Outcome outcome = new Outcome();
             newer.request(address(server), STATUS_REQUEST, LONG_MS, outcome);
@@ -767,8 +781,8 @@ class NettyTransportTest {
         // One event loop keeps the order of the operations.
         try (NettyThreads one = new NettyThreads("test-one", 1);
                 Door door = new Door(serve(0, node))) {
-            NettyTransport closed = new NettyTransport(one, HandshakePolicy.CLIENT, () -> {});
-            NettyTransport later = new NettyTransport(one, HandshakePolicy.CLIENT, () -> {});
+            NettyTransport closed = new NettyTransport(one, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {});
+            NettyTransport later = new NettyTransport(one, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {});
             Outcome waiting = new Outcome();
             closed.request(door.address(), HELD, LONG_MS, waiting);
             node.held.take();
@@ -822,6 +836,7 @@ class NettyTransportTest {
                 threads,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
                 HandshakePolicy.CLIENT,
+                ServerSecurity.NONE,
                 handler);
     }
 

@@ -74,8 +74,10 @@ class UnknownRequestsTest {
                         threads,
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         HandshakePolicy.CLIENT,
+                        ServerSecurity.NONE,
                         new Node());
-                NettyTransport transport = new NettyTransport(threads, HandshakePolicy.CLIENT, () -> {})) {
+                NettyTransport transport =
+                        new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, () -> {})) {
             transport.request("127.0.0.1:" + server.address().getPort(), request, 30_000, new ResponseHandler() {
                 @Override
                 public void onResponse(Envelope response) {

@@ -25,12 +25,6 @@ public record GroupSettings(
     public static final GroupSettings DEFAULT =
             new GroupSettings(100_000_000L, 10, 2, 1_000_000_000L, 0.1, 10_000_000L, HibernationSettings.DEFAULT);
 
-    /** Settings without hibernation. */
-    public GroupSettings(
-            long tickNs, int electionTicks, int heartbeatTicks, long promiseNs, double clockRateError, long marginNs) {
-        this(tickNs, electionTicks, heartbeatTicks, promiseNs, clockRateError, marginNs, HibernationSettings.NEVER);
-    }
-
     /** The same settings with other hibernation settings. */
     public GroupSettings withRest(HibernationSettings other) {
         return new GroupSettings(tickNs, electionTicks, heartbeatTicks, promiseNs, clockRateError, marginNs, other);

@@ -235,10 +235,6 @@ public final class RaftGroup {
         node.proposeConfChange(change);
     }
 
-    public boolean readIndex(byte[] context, long nowNs) {
-        return node.readIndex(context, nowNs);
-    }
-
     /** Returns why a message is invalid, or null. The caller must not pass an invalid message to {@link #step}. */
     public String refuses(Message message, long nowNs) {
         return MessageValidator.findError(message, node, nowNs);

@@ -16,7 +16,8 @@ class LeaseClockTest {
     private static final long MS = 1_000_000L;
     private static final double RHO = 0.05;
     private static final long MARGIN_MS = 10;
-    private static final GroupSettings SETTINGS = new GroupSettings(100 * MS, 10, 2, 1000 * MS, RHO, MARGIN_MS * MS);
+    private static final GroupSettings SETTINGS =
+            new GroupSettings(100 * MS, 10, 2, 1000 * MS, RHO, MARGIN_MS * MS, HibernationSettings.NEVER);
     /** E(1-rho)/(1+rho) minus the margin. */
     private static final long LEASE_NS = (long) (1000 * MS * (1 - RHO) / (1 + RHO)) - MARGIN_MS * MS;
 

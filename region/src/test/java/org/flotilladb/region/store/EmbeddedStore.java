@@ -14,6 +14,7 @@ import org.flotilladb.region.runtime.system.SystemClock;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.common.StoreSettings;
@@ -53,7 +54,7 @@ final class EmbeddedStore implements AutoCloseable {
                 ? new EmbeddedStore(new MemoryLogStore(), new MemoryKvStore(), settings)
                 : new EmbeddedStore(
                         new RocksLogStore(directory.resolve("log")),
-                        new RocksKvStore(directory.resolve("data"), 8 << 20),
+                        new RocksKvStore(directory.resolve("data"), DataMemory.ofCache(8 << 20)),
                         settings);
     }
 

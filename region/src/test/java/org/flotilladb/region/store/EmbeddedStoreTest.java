@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Transactions and requests on one embedded Store, with memory and with RocksDB as storage. */
 class EmbeddedStoreTest {
     private static final GroupSettings NEVER_TICKS =
-            new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L);
+            new GroupSettings(Long.MAX_VALUE / 4, 10, 2, 1_000_000_000L, 0.05, 10_000_000L, HibernationSettings.NEVER);
 
     @TempDir
     Path directory;

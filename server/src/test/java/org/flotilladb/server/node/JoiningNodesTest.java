@@ -47,6 +47,7 @@ import org.flotilladb.proto.SetSettingsRequest;
 import org.flotilladb.proto.SetStoreStateRequest;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
+import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
@@ -432,7 +433,7 @@ class JoiningNodesTest {
             throws Exception {
         CompletableFuture<Envelope> answer = new CompletableFuture<>();
         try (NettyThreads threads = new NettyThreads("asking", 1);
-                NettyTransport transport = new NettyTransport(threads, policy, () -> {})) {
+                NettyTransport transport = new NettyTransport(threads, policy, ClientSecurity.NONE, () -> {})) {
             transport.request(address, request, 5000, new ResponseHandler() {
                 @Override
                 public void onResponse(Envelope response) {

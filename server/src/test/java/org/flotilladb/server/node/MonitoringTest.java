@@ -21,11 +21,14 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import jdk.jfr.Recording;
@@ -53,7 +56,7 @@ class MonitoringTest {
 
     @Test
     void referencePageListsAllMetrics() throws Exception {
-        String table = String.join("\n", FlotillaMetric.table());
+        String table = String.join("\n", table());
         assertTrue(
                 Files.readString(Path.of(System.getProperty("flotilla.root"), "docs", "reference.md"))
                         .contains(table),
@@ -247,5 +250,20 @@ class MonitoringTest {
         } finally {
             nodes.forEach(ServerNode::close);
         }
+    }
+
+    /** The lines of the table in docs/reference.md. */
+    private static List<String> table() {
+        List<String> lines =
+                new ArrayList<>(List.of("| Prometheus | Status and JMX | Of | Meaning |", "| --- | --- | --- | --- |"));
+        for (FlotillaMetric metric : FlotillaMetric.ALL) {
+            lines.add("| `" + metric.prometheusName() + (metric.label().isEmpty() ? "" : "{" + metric.label() + "}")
+                    + "` | "
+                    + metric.series().stream()
+                            .map(each -> "`" + each.key() + "`")
+                            .collect(Collectors.joining(", "))
+                    + " | " + metric.scope().name().toLowerCase(Locale.ROOT) + " | " + metric.help() + " |");
+        }
+        return lines;
     }
 }

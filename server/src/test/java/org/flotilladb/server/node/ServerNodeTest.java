@@ -34,6 +34,7 @@ import org.flotilladb.proto.MessageTransport.Failure;
 import org.flotilladb.proto.MessageTransport.ResponseHandler;
 import org.flotilladb.proto.NodeStatusRequest;
 import org.flotilladb.proto.RaftBatch;
+import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
@@ -283,7 +284,7 @@ class ServerNodeTest {
         awaitRegistered(at, 1, address);
         try (NettyThreads threads = new NettyThreads("stranger", 1)) {
             Stranger client = new Stranger(HandshakePolicy.CLIENT.own());
-            try (NettyTransport transport = new NettyTransport(threads, client, () -> {})) {
+            try (NettyTransport transport = new NettyTransport(threads, client, ClientSecurity.NONE, () -> {})) {
                 transport.send(at, heartbeat(8));
                 client.met.get(60, TimeUnit.SECONDS);
             }
@@ -291,7 +292,7 @@ class ServerNodeTest {
                     .setStoreId(7)
                     .setClusterId(client.met.join().getClusterId())
                     .build());
-            try (NettyTransport transport = new NettyTransport(threads, seven, () -> {})) {
+            try (NettyTransport transport = new NettyTransport(threads, seven, ClientSecurity.NONE, () -> {})) {
                 long sent = 0;
                 // Messages have no response, and messages before the connection exists may be lost.
                 while (node.counters().get(StoreCounter.MESSAGES_IN_ANOTHER_NAME) == 0) {
@@ -310,7 +311,8 @@ class ServerNodeTest {
     private static String responseTo(String address, Handshake own) throws Exception {
         CompletableFuture<String> answer = new CompletableFuture<>();
         try (NettyThreads threads = new NettyThreads("stranger", 1);
-                NettyTransport transport = new NettyTransport(threads, new Stranger(own), () -> {})) {
+                NettyTransport transport =
+                        new NettyTransport(threads, new Stranger(own), ClientSecurity.NONE, () -> {})) {
             transport.request(
                     address,
                     Envelope.newBuilder()

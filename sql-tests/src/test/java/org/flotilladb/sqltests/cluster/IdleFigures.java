@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.HandshakePolicy;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
@@ -200,7 +201,7 @@ class IdleFigures {
 
         Client(ClusterProcesses cluster) {
             NettyThreads threads = new NettyThreads("idle-figures", 1);
-            transport = new NettyTransport(threads, HandshakePolicy.CLIENT, threads::close);
+            transport = new NettyTransport(threads, HandshakePolicy.CLIENT, ClientSecurity.NONE, threads::close);
             List<String> addresses = new ArrayList<>();
             for (int i = 0; i < NODES; i++) {
                 addresses.add(cluster.address(i));

@@ -79,9 +79,7 @@ public final class LargeTransactionClient {
             print("load", seconds(beginNs));
             commit(connection);
             readBack(statement);
-            print(
-                    "requests that the router repeated",
-                    DatabaseAccess.commitCounts(url).retries());
+            print("requests that the router repeated", DatabaseAccess.retries(url));
         }
     }
 

@@ -143,10 +143,7 @@ public final class RegionsFigure {
         print("leaders on each node", counters(connection, "leaders"), "");
         spread("Regions on each node", counters(connection, "regions"));
         aim("SQLExceptions", failures.get(), "0", failures.get() == 0);
-        print(
-                "requests that the router repeated",
-                DatabaseAccess.commitCounts(url).retries(),
-                "");
+        print("requests that the router repeated", DatabaseAccess.retries(url), "");
         long found;
         long countsNs = System.nanoTime();
         try (Statement statement = connection.createStatement();

@@ -27,6 +27,7 @@ import org.flotilladb.region.client.routing.AdminClient;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.Store;
@@ -134,7 +135,7 @@ class DamagedFilesTest {
             writeEachNth(file, files);
         }
         // The last writes are flushed to a file when the database is opened again.
-        new RocksKvStore(data(1), 1 << 20).close();
+        new RocksKvStore(data(1), DataMemory.ofCache(1 << 20)).close();
         flip(files(data(1), ".sst").get(0), 0.4);
         writeEachNth(files - 1, files);
         for (int opened = 0; opened < 2; opened++) {
@@ -143,7 +144,7 @@ class DamagedFilesTest {
             assertTrue(failure.getMessage().contains("all readable rows are then copied"), failure.getMessage());
         }
         int lost = 0;
-        try (RocksKvStore again = new RocksKvStore(data(1), 1 << 20)) {
+        try (RocksKvStore again = new RocksKvStore(data(1), DataMemory.ofCache(1 << 20))) {
             for (int row = 0; row < ROWS; row++) {
                 try {
                     assertArrayEquals(value(row), again.get(KvStore.Family.WRITE, key(row)));
@@ -158,7 +159,7 @@ class DamagedFilesTest {
 
     /** The compaction runs in a thread of the database, and the next write fails. */
     private StorageException failureOfCompaction() {
-        try (RocksKvStore compacting = new RocksKvStore(data(1), 1 << 20)) {
+        try (RocksKvStore compacting = new RocksKvStore(data(1), DataMemory.ofCache(1 << 20))) {
             while (true) {
                 KvStore.KvBatch batch = compacting.batch();
                 batch.put(KvStore.Family.META, bytes("m"), bytes("m"));
@@ -171,7 +172,7 @@ class DamagedFilesTest {
     }
 
     private void writeEachNth(int first, int step) {
-        try (RocksKvStore data = new RocksKvStore(data(1), 1 << 20)) {
+        try (RocksKvStore data = new RocksKvStore(data(1), DataMemory.ofCache(1 << 20))) {
             KvStore.KvBatch batch = data.batch();
             for (int row = first; row < ROWS; row += step) {
                 batch.put(KvStore.Family.WRITE, key(row), value(row));
@@ -236,7 +237,7 @@ class DamagedFilesTest {
         for (int i = 0; i < 20; i++) {
             Files.write(file, whole);
             flip(file, i / 20.0);
-            try (RocksKvStore data = new RocksKvStore(data(1), 1 << 20)) {
+            try (RocksKvStore data = new RocksKvStore(data(1), DataMemory.ofCache(1 << 20))) {
                 refused += readsAll(data) ? 0 : 1;
             } catch (StorageException e) {
                 // The database cannot be opened at all.

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.recovery.LogLossRecovery;
@@ -42,7 +43,7 @@ class LogLossTest {
 
     private void accept() {
         try (RocksLogStore logs = RocksLogStore.openLost(log());
-                KvStore data = new RocksKvStore(StoresOnDisk.data(directory, 1), 1 << 20)) {
+                KvStore data = new RocksKvStore(StoresOnDisk.data(directory, 1), DataMemory.ofCache(1 << 20))) {
             LogLossRecovery.accept(logs, data);
         }
     }

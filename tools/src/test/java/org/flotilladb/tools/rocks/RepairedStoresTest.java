@@ -26,6 +26,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.region.store.Store;
@@ -138,7 +139,7 @@ class RepairedStoresTest {
     private Path damagedDatabase() throws IOException {
         Path data = StoresOnDisk.data(directory, 1);
         for (int i = 0; i < 4; i++) {
-            try (RocksKvStore store = new RocksKvStore(data, 1 << 20)) {
+            try (RocksKvStore store = new RocksKvStore(data, DataMemory.ofCache(1 << 20))) {
                 KvBatch batch = store.batch();
                 for (int row = i; row < ROWS; row += 4) {
                     batch.put(Family.WRITE, key(row), value(row));
@@ -150,11 +151,11 @@ class RepairedStoresTest {
                 store.write(batch);
             }
             if (i == 2) {
-                new RocksKvStore(data, 1 << 20).close();
+                new RocksKvStore(data, DataMemory.ofCache(1 << 20)).close();
                 flip(files(data, ".sst").get(0), 0.4);
             }
         }
-        try (RocksKvStore compacting = new RocksKvStore(data, 1 << 20)) {
+        try (RocksKvStore compacting = new RocksKvStore(data, DataMemory.ofCache(1 << 20))) {
             assertThrows(StorageException.class, () -> {
                 while (true) {
                     write(compacting);
@@ -205,7 +206,8 @@ class RepairedStoresTest {
     void repairWaitsForFreeSpace() throws IOException {
         Path data = damagedDatabase();
         int found;
-        try (KvStore store = DatabaseRepair.open(data, 1 << 20, () -> 1000, RepairedStoresTest::copyReadable)) {
+        try (KvStore store =
+                DatabaseRepair.open(data, DataMemory.ofCache(1 << 20), () -> 1000, RepairedStoresTest::copyReadable)) {
             found = readable(store);
             assertTrue(found > ROWS / 2 && found < ROWS, found + " rows");
             for (int i = 0; i < 200; i++) {
@@ -215,8 +217,8 @@ class RepairedStoresTest {
             }
         }
         assertTrue(DatabaseRepair.isNoted(data));
-        try (KvStore store =
-                DatabaseRepair.open(data, 1 << 20, () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)) {
+        try (KvStore store = DatabaseRepair.open(
+                data, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)) {
             assertFalse(DatabaseRepair.isNoted(data));
             assertEquals(found, readable(store));
             assertNull(store.get(Family.META, NOTE), "this is not the copy");
@@ -226,18 +228,19 @@ class RepairedStoresTest {
     @Test
     void failedRepairIsRepeatedAtNextStart() throws IOException {
         Path data = damagedDatabase();
-        try (KvStore store = DatabaseRepair.open(data, 1 << 20, () -> Long.MAX_VALUE, (from, to) -> {
-            copyReadable(from, to);
-            throw new StorageException(StorageException.Kind.DAMAGED_ROWS, "no other node has these rows");
-        })) {
+        try (KvStore store =
+                DatabaseRepair.open(data, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, (from, to) -> {
+                    copyReadable(from, to);
+                    throw new StorageException(StorageException.Kind.DAMAGED_ROWS, "no other node has these rows");
+                })) {
             assertTrue(readable(store) > ROWS / 2);
             write(store);
         }
         assertTrue(DatabaseRepair.isNoted(data));
         assertFalse(Files.exists(data.resolveSibling("data.copying")));
         // Another node has the rows now.
-        try (KvStore store =
-                DatabaseRepair.open(data, 1 << 20, () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)) {
+        try (KvStore store = DatabaseRepair.open(
+                data, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)) {
             assertFalse(DatabaseRepair.isNoted(data));
             assertTrue(readable(store) > ROWS / 2);
         }
@@ -254,7 +257,7 @@ class RepairedStoresTest {
         // During the copy: the files are in the state that a crash leaves.
         assertThrows(
                 Crash.class,
-                () -> DatabaseRepair.open(data, 1 << 20, () -> Long.MAX_VALUE, (from, to) -> {
+                () -> DatabaseRepair.open(data, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, (from, to) -> {
                     write(to);
                     from.get(Family.META, NOTE);
                     StoresOnDisk.copy(data.getParent(), state);
@@ -263,18 +266,19 @@ class RepairedStoresTest {
         Path old = state.resolve("data");
         assertTrue(Files.exists(state.resolve("data.copying")));
         int found;
-        try (KvStore store = DatabaseRepair.open(old, 1 << 20, () -> 0, RepairedStoresTest::copyReadable)) {
+        try (KvStore store =
+                DatabaseRepair.open(old, DataMemory.ofCache(1 << 20), () -> 0, RepairedStoresTest::copyReadable)) {
             found = readable(store);
             assertArrayEquals(NOTE, store.get(Family.META, NOTE));
         }
         // After the copy is complete and a part of the old database is deleted.
-        DatabaseRepair.open(old, 1 << 20, () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)
+        DatabaseRepair.open(old, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, RepairedStoresTest::copyReadable)
                 .close();
         Files.move(old, state.resolve("data.copied"));
         StoresOnDisk.copy(data, old);
         Files.delete(old.resolve("CURRENT"));
         assertNotEquals(0, files(old, ".sst").size());
-        try (KvStore store = DatabaseRepair.open(old, 1 << 20, () -> Long.MAX_VALUE, (from, to) -> {
+        try (KvStore store = DatabaseRepair.open(old, DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, (from, to) -> {
             throw new AssertionError("copied twice");
         })) {
             assertEquals(found, readable(store));

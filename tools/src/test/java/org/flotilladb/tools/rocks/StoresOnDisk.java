@@ -24,6 +24,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.system.LocalTransport;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.DatabaseRepair;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.Store;
@@ -57,7 +58,8 @@ final class StoresOnDisk {
         }
         for (int i = 1; i <= nodes; i++) {
             String address = addresses.get(i - 1);
-            KvStore data = DatabaseRepair.open(data(directory, i), 1 << 20, () -> Long.MAX_VALUE, RegionCopy::copy);
+            KvStore data = DatabaseRepair.open(
+                    data(directory, i), DataMemory.ofCache(1 << 20), () -> Long.MAX_VALUE, RegionCopy::copy);
             disks.add(data);
             LogStore log = new RocksLogStore(data(directory, i).resolveSibling("log"));
             disks.add(log);

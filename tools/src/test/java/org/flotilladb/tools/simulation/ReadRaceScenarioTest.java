@@ -67,7 +67,9 @@ class ReadRaceScenarioTest extends ReadScenario {
 
     private static boolean isGone(SimServer server) {
         try (KvSnapshot rows = server.data().written().snapshot()) {
-            return MvccReader.get(rows, KEY, Long.MAX_VALUE).value() == null;
+            return MvccReader.get(rows, KEY, Long.MAX_VALUE, MvccReader.NO_BYPASS)
+                            .value()
+                    == null;
         }
     }
 

@@ -29,6 +29,7 @@ import org.flotilladb.region.runtime.LocalReads;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
@@ -132,7 +133,7 @@ class BlockStoreTest {
     @Test
     @Tag("heavy")
     void readersBesideTheWriterReturnTheStoredRows(@TempDir Path directory) {
-        try (KvStore stored = new RocksKvStore(directory, 8 << 20)) {
+        try (KvStore stored = new RocksKvStore(directory, DataMemory.ofCache(8 << 20))) {
             store = new BlockStore(stored, compared(40_000), ForkJoinPool.commonPool(), FailPoints.OFF);
             AtomicBoolean over = new AtomicBoolean();
             List<CompletableFuture<Void>> readers = IntStream.rangeClosed(1, 3)
@@ -199,7 +200,7 @@ class BlockStoreTest {
             int kind = random.nextInt(20);
             boolean isFirst = batch.isEmpty();
             if (kind == 0) {
-                LockRecord lock = new LockRecord(MutationKind.DELETE, key, 1, 1000, 0, lastTs, null);
+                LockRecord lock = new LockRecord(MutationKind.DELETE, key, 1, 1000, 0, lastTs, null, null, null);
                 batch.put(Family.LOCK, MvccKeys.prefix(key), lock.encode());
                 continue;
             }

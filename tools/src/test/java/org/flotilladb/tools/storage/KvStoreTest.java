@@ -29,6 +29,7 @@ import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.SeededRandom;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
+import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksKvStore;
 import org.flotilladb.tools.simulation.runtime.FaultCounts;
 import org.flotilladb.tools.simulation.runtime.SimKvStore;
@@ -53,7 +54,7 @@ class KvStoreTest {
     private void open(Kind kind) {
         store = switch (kind) {
             case MEMORY -> new MemoryKvStore();
-            case ROCKS -> new RocksKvStore(directory.resolve("data"), 8 << 20);
+            case ROCKS -> new RocksKvStore(directory.resolve("data"), DataMemory.ofCache(8 << 20));
             case SIMULATED -> new SimKvStore(MemoryKvStore::new, new FaultCounts());
         };
     }

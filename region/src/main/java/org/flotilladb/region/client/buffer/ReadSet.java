@@ -111,10 +111,6 @@ public final class ReadSet {
         bytes -= left.getValue().length + gap.rightStart.length;
     }
 
-    synchronized boolean isEmpty() {
-        return ranges.isEmpty();
-    }
-
     /** The ranges in key order. */
     public synchronized List<ReadRange> list() {
         List<ReadRange> result = new ArrayList<>(ranges.size());

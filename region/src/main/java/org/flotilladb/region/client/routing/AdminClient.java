@@ -20,7 +20,6 @@ import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.RegionRoute;
 import org.flotilladb.proto.SetSettingsRequest;
 import org.flotilladb.proto.SetStoreStateRequest;
-import org.flotilladb.proto.SplitAtRequest;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 
@@ -97,16 +96,6 @@ public final class AdminClient {
                         .setListOperators(ListOperatorsRequest.getDefaultInstance())
                         .build())
                 .thenApply(PlacementResponse::getListOperators);
-    }
-
-    /**
-     * Splits the Region of a key at the key.
-     *
-     * @return the id of the operator, or 0 if a Region starts at the key
-     */
-    public CompletableFuture<Long> splitAt(byte[] key) {
-        return operator(PlacementRequest.newBuilder()
-                .setSplitAt(SplitAtRequest.newBuilder().setKey(ByteString.copyFrom(key))));
     }
 
     /**

@@ -85,12 +85,6 @@ public final class DatabaseRepair {
         }
     }
 
-    /** Like {@link #open(Path, DataMemory, LongSupplier, BiConsumer)}, with the default write buffers. */
-    public static KvStore open(
-            Path database, long cacheBytes, LongSupplier usableBytes, BiConsumer<KvReader, KvStore> copy) {
-        return open(database, DataMemory.ofCache(cacheBytes), usableBytes, copy);
-    }
-
     private static Path beside(Path database, String ending) {
         return database.resolveSibling(database.getFileName() + ending);
     }

@@ -75,12 +75,7 @@ public final class RocksKvStore implements KvStore {
     private final List<RocksObject> owned = new ArrayList<>();
 
     /** Opens or creates the database. */
-    public RocksKvStore(Path directory, long cacheBytes) {
-        this(directory, cacheBytes, null);
-    }
-
-    /** Opens or creates the database. */
-    RocksKvStore(Path directory, DataMemory memory) {
+    public RocksKvStore(Path directory, DataMemory memory) {
         this(directory, memory, null, true);
     }
 

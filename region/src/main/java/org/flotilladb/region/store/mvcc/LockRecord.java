@@ -33,18 +33,6 @@ public record LockRecord(
     private static final int ASYNC_COMMIT = 2;
     private static final int HAS_OWNER = 4;
 
-    /** A lock of a two-phase commit. */
-    public LockRecord(
-            MutationKind kind,
-            byte[] primary,
-            long startTs,
-            long ttlMs,
-            long forUpdateTs,
-            long minCommitTs,
-            byte[] value) {
-        this(kind, primary, startTs, ttlMs, forUpdateTs, minCommitTs, value, null, null);
-    }
-
     /**
      * The stored form: kind, flags, four timestamps, length of the primary, primary, value. An async commit has the
      * number of secondaries before the value, and each one with its length. An owner precedes both.

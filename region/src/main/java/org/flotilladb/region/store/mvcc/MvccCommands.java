@@ -140,17 +140,9 @@ public final class MvccCommands {
     /**
      * Checks one mutation of a prewrite. The caller detects repeated requests by {@link #outcome} and {@link #ownLock}.
      *
-     * @return null if the mutation may be written
-     */
-    public static KeyError check(KvReader reader, Mutation mutation, long startTs) {
-        byte[] key = mutation.getKey().toByteArray();
-        return check(reader, mutation, key, startTs, newest(reader, key), true);
-    }
-
-    /**
-     * Like {@link #check}, for callers that already have the {@link #newest} record.
-     *
+     * @param newestRecord the result of {@link #newest}
      * @param locked false if the caller knows that the key has no lock
+     * @return null if the mutation may be written
      */
     public static KeyError check(
             KvReader reader, Mutation mutation, byte[] key, long startTs, Pair newestRecord, boolean locked) {
@@ -264,12 +256,6 @@ public final class MvccCommands {
         }
         LockRecord lock = LockRecord.decode(locked);
         return lock.startTs() == startTs ? lock : null;
-    }
-
-    /** Writes the lock of a two-phase commit. */
-    public static void prewrite(
-            Mutation mutation, byte[] primary, long startTs, long ttlMs, long minCommitTs, Writes writes) {
-        prewrite(mutation, primary, startTs, ttlMs, minCommitTs, null, null, writes);
     }
 
     /**

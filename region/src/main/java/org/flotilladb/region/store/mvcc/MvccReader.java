@@ -33,13 +33,8 @@ public final class MvccReader {
 
     private MvccReader() {}
 
-    /** The value at a timestamp, or the lock that blocks the read. */
-    public static Read get(KvReader reader, byte[] key, long readTs) {
-        return get(reader, key, readTs, NO_BYPASS);
-    }
-
     /**
-     * The value at a timestamp.
+     * The value at a timestamp, or the lock that blocks the read.
      *
      * @param bypass start timestamps, ascending, of transactions that will commit above {@code readTs}; their locks do
      *     not block the read

@@ -43,12 +43,11 @@ public final class ReadConflictCheck {
         this.versionsLeft = maxSteps;
     }
 
-    /** Checks {@code [start, end)}. If {@code end} is empty, there is no upper bound. */
-    public Finding look(byte[] start, byte[] end) {
-        return look(start, end, 0);
-    }
-
-    /** @param readTs when the range was read, if that was after the start of the transaction */
+    /**
+     * Checks {@code [start, end)}. If {@code end} is empty, there is no upper bound.
+     *
+     * @param readTs when the range was read, if that was after the start of the transaction
+     */
     public Finding look(byte[] start, byte[] end, long readTs) {
         byte[] lower = MvccKeys.lowerBound(start);
         byte[] upper = MvccKeys.upperBound(end);

@@ -29,7 +29,7 @@ class RocksCloseTest {
 
     @Test
     void closedStoreRejectsAllCalls(@TempDir Path folder) {
-        RocksKvStore store = new RocksKvStore(folder, 1 << 20);
+        RocksKvStore store = new RocksKvStore(folder, DataMemory.ofCache(1 << 20));
         KvBatch batch = store.batch();
         batch.put(Family.DEFAULT, KEY, KEY);
         store.write(batch);
@@ -46,7 +46,7 @@ class RocksCloseTest {
 
     @Test
     void snapshotOutlastsAnotherOneOfTheSameMomentThatIsClosedTwice(@TempDir Path folder) {
-        try (RocksKvStore store = new RocksKvStore(folder, 1 << 20);
+        try (RocksKvStore store = new RocksKvStore(folder, DataMemory.ofCache(1 << 20));
                 KvSnapshot kept = store.snapshot()) {
             KvSnapshot other = store.snapshot();
             other.close();
@@ -63,7 +63,7 @@ class RocksCloseTest {
 
     @Test
     void closeWaitsForASnapshotAndItsCursor(@TempDir Path folder) throws Exception {
-        RocksKvStore store = new RocksKvStore(folder, 1 << 20);
+        RocksKvStore store = new RocksKvStore(folder, DataMemory.ofCache(1 << 20));
         KvBatch batch = store.batch();
         batch.put(Family.DEFAULT, KEY, KEY);
         store.write(batch);
@@ -98,7 +98,7 @@ class RocksCloseTest {
 
     @Test
     void closeEndsConcurrentReadersWithException(@TempDir Path folder) throws Exception {
-        RocksKvStore store = new RocksKvStore(folder, 1 << 20);
+        RocksKvStore store = new RocksKvStore(folder, DataMemory.ofCache(1 << 20));
         CountDownLatch busy = new CountDownLatch(8);
         List<CompletableFuture<StorageException>> readers = new ArrayList<>();
         for (int i = 0; i < 8; i++) {

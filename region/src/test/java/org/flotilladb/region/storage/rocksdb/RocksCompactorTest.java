@@ -31,7 +31,7 @@ class RocksCompactorTest {
     }
 
     private KvStore filledStore() {
-        KvStore store = new RocksKvStore(folder.resolve("data"), 8 << 20);
+        KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20));
         KvBatch batch = store.batch();
         byte[] value = new byte[ROW_BYTES];
         new Random(1).nextBytes(value);

@@ -247,7 +247,7 @@ class RocksStoresTest {
     @Test
     void ingestionNeedsNoFlush() throws IOException {
         Path data = directory.resolve("data");
-        try (RocksKvStore store = new RocksKvStore(data, 1 << 20)) {
+        try (RocksKvStore store = new RocksKvStore(data, DataMemory.ofCache(1 << 20))) {
             KvStore.KvBatch batch = store.batch();
             batch.put(KvStore.Family.WRITE, new byte[] {1}, new byte[100]);
             store.write(batch);

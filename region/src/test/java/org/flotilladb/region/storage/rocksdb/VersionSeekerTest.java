@@ -36,7 +36,7 @@ class VersionSeekerTest {
     void eachReadOfASnapshotHasItsOwnBound() {
         Random random = new Random(1);
         NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
-        try (KvStore store = new RocksKvStore(folder.resolve("data"), 8 << 20)) {
+        try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20))) {
             for (int round = 0; round < 4; round++) {
                 change(store, rows, random);
                 if (round % 2 == 0) {

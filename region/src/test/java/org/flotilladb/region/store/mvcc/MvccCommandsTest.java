@@ -126,12 +126,13 @@ class MvccCommandsTest {
                         .setValue(ByteString.copyFromUtf8("v" + parts[1]))
                         .setForUpdateTs(!onePhase && parts.length > 2 ? ts(parts[2]) : 0)
                         .build();
-                KeyError error = MvccCommands.check(store, mutation, start);
+                byte[] key = mutation.getKey().toByteArray();
+                KeyError error = MvccCommands.check(store, mutation, key, start, MvccCommands.newest(store, key), true);
                 answer = name(error);
                 if (error == null && onePhase) {
                     MvccCommands.onePhase(store, mutation, start, ts(parts[2]), writes);
                 } else if (error == null) {
-                    MvccCommands.prewrite(mutation, PRIMARY, start, TTL_MS, start + 1, writes);
+                    MvccCommands.prewrite(mutation, PRIMARY, start, TTL_MS, start + 1, null, null, writes);
                 }
             }
         }
@@ -214,7 +215,7 @@ class MvccCommandsTest {
                 .build();
         long start = TimestampFormat.of(10, 0);
         Writes writes = new Writes();
-        MvccCommands.prewrite(mutation, PRIMARY, start, TTL_MS, start + 1, writes);
+        MvccCommands.prewrite(mutation, PRIMARY, start, TTL_MS, start + 1, null, null, writes);
         write(writes);
         byte[] large = MvccKeys.large(KEY, start);
         assertEquals(inline, store.get(KvStore.Family.DEFAULT, large) == null);
@@ -226,8 +227,13 @@ class MvccCommandsTest {
         MvccCommands.onePhase(store, mutation, start, TimestampFormat.of(20, 0), again);
         write(again);
         assertEquals(
-                bytes, MvccReader.get(store, KEY, TimestampFormat.of(30, 0)).value().length);
-        assertTrue(MvccReader.get(store, KEY, TimestampFormat.of(19, 0)).value() == null);
+                bytes,
+                MvccReader.get(store, KEY, TimestampFormat.of(30, 0), MvccReader.NO_BYPASS)
+                        .value()
+                        .length);
+        assertTrue(MvccReader.get(store, KEY, TimestampFormat.of(19, 0), MvccReader.NO_BYPASS)
+                        .value()
+                == null);
     }
 
     /** A row that is locked a hundred times a second and never changed has tens of thousands of versions. */
@@ -243,7 +249,9 @@ class MvccCommandsTest {
         AtomicInteger looks = new AtomicInteger();
         KvReader counting = counting(looks);
         long now = ts("5000");
-        assertEquals("v1", text(MvccReader.get(counting, KEY, now).value()));
+        assertEquals(
+                "v1",
+                text(MvccReader.get(counting, KEY, now, MvccReader.NO_BYPASS).value()));
         assertEquals(ts("2"), MvccCommands.changedTs(counting, KEY, MvccCommands.newest(counting, KEY)));
         for (boolean reverse : new boolean[] {false, true}) {
             Page page = MvccReader.scan(
@@ -252,7 +260,7 @@ class MvccCommandsTest {
         }
         assertEquals(
                 ReadConflictCheck.Finding.SAME,
-                new ReadConflictCheck(counting, ts("5"), now, new long[0], 10).look(KEY, END));
+                new ReadConflictCheck(counting, ts("5"), now, new long[0], 10).look(KEY, END, 0));
         assertEquals("exists", step("insert/5001"));
         assertTrue(looks.get() < 60, looks + " looks at versions");
     }
@@ -311,7 +319,8 @@ class MvccCommandsTest {
         }
         for (int at = 1; at <= last; at++) {
             String expected = changes.floorEntry(at).getValue();
-            byte[] value = MvccReader.get(store, KEY, ts(String.valueOf(at))).value();
+            byte[] value = MvccReader.get(store, KEY, ts(String.valueOf(at)), MvccReader.NO_BYPASS)
+                    .value();
             assertEquals(expected, value == null ? "none" : text(value), "at " + at + ", seed " + seed);
             for (boolean reverse : new boolean[] {false, true}) {
                 Page page = MvccReader.scan(

@@ -74,8 +74,8 @@ class MvccReaderTest {
                     case "shared" -> MutationKind.SHARED_LOCK;
                     default -> MutationKind.LOCK;
                 };
-                LockRecord lock =
-                        new LockRecord(kind, bytes("p"), startTs, 100, 0, Long.parseLong(parts[3]), bytes("locked"));
+                LockRecord lock = new LockRecord(
+                        kind, bytes("p"), startTs, 100, 0, Long.parseLong(parts[3]), bytes("locked"), null, null);
                 batch.put(
                         Family.LOCK,
                         kind == MutationKind.SHARED_LOCK ? MvccKeys.sharedLock(key, startTs) : MvccKeys.prefix(key),
@@ -124,7 +124,7 @@ class MvccReaderTest {
     })
     void pointReadReturnsNewestVersionOrBlockingLock(String given, long readTs, String seen) {
         given(given);
-        assertEquals(seen, text(MvccReader.get(store, bytes("k"), readTs)));
+        assertEquals(seen, text(MvccReader.get(store, bytes("k"), readTs, MvccReader.NO_BYPASS)));
     }
 
     @Test
@@ -269,7 +269,7 @@ class MvccReaderTest {
             long readTs = random.nextInt(210);
             List<String> expected = new ArrayList<>();
             for (String key : keys.keySet()) {
-                Read read = MvccReader.get(store, bytes(key), readTs);
+                Read read = MvccReader.get(store, bytes(key), readTs, MvccReader.NO_BYPASS);
                 if (read.value() != null) {
                     expected.add(key + "=" + text(read));
                 }

@@ -74,7 +74,7 @@ class ReadConflictCheckTest {
     })
     void rangeIsValidWithoutChangesAndBlockingLocks(String things, String expected) {
         MvccReaderTest.write(store, things);
-        assertEquals(expected, found(check(100).look(bytes("k"), bytes("n"))));
+        assertEquals(expected, found(check(100).look(bytes("k"), bytes("n"), 0)));
     }
 
     @Test
@@ -87,12 +87,12 @@ class ReadConflictCheckTest {
         MvccReaderTest.write(store, things + "k49:put@150/140=b");
         byte[] from = bytes("k");
         int steps = 0;
-        Finding finding = check(7).look(from, bytes("l"));
+        Finding finding = check(7).look(from, bytes("l"), 0);
         while (finding.resumeKey() != null) {
             assertNull(finding.conflictKey());
             assertTrue(text(finding.resumeKey()).compareTo(text(from)) > 0, "it goes on");
             from = finding.resumeKey();
-            finding = check(7).look(from, bytes("l"));
+            finding = check(7).look(from, bytes("l"), 0);
             steps++;
         }
         assertEquals("k49@150", found(finding));
@@ -102,6 +102,6 @@ class ReadConflictCheckTest {
     @Test
     void emptyEndMeansNoUpperBound() {
         MvccReaderTest.write(store, "z:put@150/140=b");
-        assertNotNull(check(10).look(bytes("k"), new byte[0]).conflictKey());
+        assertNotNull(check(10).look(bytes("k"), new byte[0], 0).conflictKey());
     }
 }

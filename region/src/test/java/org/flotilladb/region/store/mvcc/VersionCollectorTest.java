@@ -85,8 +85,8 @@ class VersionCollectorTest {
         byte[][][] values = new byte[(int) (to - from)][KEYS][];
         for (long ts = from; ts < to; ts++) {
             for (int key = 0; key < KEYS; key++) {
-                values[(int) (ts - from)][key] =
-                        MvccReader.get(store, key(key), ts).value();
+                values[(int) (ts - from)][key] = MvccReader.get(store, key(key), ts, MvccReader.NO_BYPASS)
+                        .value();
             }
         }
         return values;
@@ -141,7 +141,8 @@ class VersionCollectorTest {
         Writes writes = new Writes();
         MvccCommands.onePhase(store, drop, 29, 30, writes);
         write(writes.list());
-        assertArrayEquals(key(4), MvccReader.get(store, key(2), 30).value());
+        assertArrayEquals(
+                key(4), MvccReader.get(store, key(2), 30, MvccReader.NO_BYPASS).value());
         List<DroppedRange> dropped = new ArrayList<>();
         VersionCollector walk = new VersionCollector(store, new byte[0], null, 40);
         while (!walk.isOver()) {

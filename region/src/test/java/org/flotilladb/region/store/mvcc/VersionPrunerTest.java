@@ -80,7 +80,7 @@ class VersionPrunerTest {
                 .setKind(MutationKind.DELETE)
                 .setKey(ProtoBytes.wrap("b".getBytes(UTF_8)))
                 .build();
-        MvccCommands.prewrite(secondary, KEY, 9, 1000, 10, lock);
+        MvccCommands.prewrite(secondary, KEY, 9, 1000, 10, null, null, lock);
         KvBatch batch = data.batch();
         lock.list()
                 .forEach(each -> batch.put(
@@ -91,7 +91,7 @@ class VersionPrunerTest {
         write(KEY, 20, WriteRecord.delete(19));
         pruner.prune();
         assertEquals(List.of(20L, 10L), commitTimestamps());
-        assertNull(MvccReader.get(data, KEY, 20).value());
+        assertNull(MvccReader.get(data, KEY, 20, MvccReader.NO_BYPASS).value());
     }
 
     @Test
@@ -114,8 +114,8 @@ class VersionPrunerTest {
             long readTs = random.nextLong(oldestReadTs, ts + 1);
             assertTrue(pruner.allowsRead(readTs));
             assertArrayEquals(
-                    MvccReader.get(complete, key, readTs).value(),
-                    MvccReader.get(data, key, readTs).value());
+                    MvccReader.get(complete, key, readTs, MvccReader.NO_BYPASS).value(),
+                    MvccReader.get(data, key, readTs, MvccReader.NO_BYPASS).value());
         }
         assertTrue(commitTimestamps().size() < 200, "most versions are removed");
     }
