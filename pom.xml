@@ -51,10 +51,10 @@
     <h2.version>2.5.252</h2.version>
     <rocksdb.version>10.10.1.1</rocksdb.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <hikari.version>7.1.0</hikari.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.8</logback.version>
     <jimfs.version>1.3.1</jimfs.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>

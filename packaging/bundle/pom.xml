@@ -63,6 +63,10 @@
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                     <exclude>io/netty/util/internal/logging/*Slf4J*</exclude>
                     <exclude>io/netty/util/internal/logging/Log4J*</exclude>
+                    <exclude>io/netty/handler/codec/http/multipart/**</exclude>
+                    <exclude>io/netty/handler/codec/http/websocketx/**</exclude>
+                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
+                    <exclude>io/netty/handler/codec/spdy/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -17,7 +17,7 @@ import org.objectweb.asm.Opcodes;
  */
 final class AddModuleInfo {
     private static final List<String> REQUIRED = List.of(
-            "java.compiler", "java.management", "java.naming", "java.scripting", "jdk.httpserver", "jdk.management",
+            "java.compiler", "java.management", "java.naming", "java.scripting", "jdk.management",
             "java.net.http", "jdk.net",
             "jdk.unsupported", "org.slf4j", "rocksdbjni");
 

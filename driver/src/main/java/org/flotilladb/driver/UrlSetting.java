@@ -119,7 +119,11 @@ public enum UrlSetting {
             Type.TEXT,
             "",
             "Further [places](backup.md#allowed-places) besides RESTORE_FROM in and below which schedules may write backups, separated by commas"),
-    HTTP(Scope.NODE, Type.TEXT, "", "Address at which the node answers `/live`, `/ready` and `/metrics`, host:port"),
+    HTTP(
+            Scope.NODE,
+            Type.TEXT,
+            "",
+            "Address at which the node answers `/live`, `/serving`, `/ready` and `/metrics`, host:port"),
     CONSOLE(Scope.NODE, Type.FLAG, "FALSE", "The node also serves the [console](console.md) at the address of HTTP"),
     REPLACE_LOST(
             Scope.NODE,

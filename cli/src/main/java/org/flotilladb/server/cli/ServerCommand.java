@@ -122,7 +122,10 @@ final class ServerCommand implements Callable<Integer> {
                     "Time without a request after which the transaction of such a session is rolled back. Default: 300000.")
     private long idleTransactionMs = SessionLimits.DEFAULT.idleTransactionMs();
 
-    @Option(names = "--http", paramLabel = "HOST:PORT", description = "Address for /live, /ready and /metrics.")
+    @Option(
+            names = "--http",
+            paramLabel = "HOST:PORT",
+            description = "Address for /live, /serving, /ready and /metrics.")
     private String http;
 
     @Option(

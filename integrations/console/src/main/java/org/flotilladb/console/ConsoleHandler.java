@@ -1,7 +1,5 @@
 package org.flotilladb.console;
 
-import com.sun.net.httpserver.HttpExchange;
-import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
@@ -10,19 +8,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.flotilladb.server.node.http.ConsoleProvider;
+import org.flotilladb.server.node.http.WebRequest;
+import org.flotilladb.server.node.http.WebResponse;
 
 /**
- * Checks and dispatches the requests of the page. It reads a request on the thread of the port, which limits the time for that, and responds
+ * Checks and dispatches the requests of the page. It checks a request on the thread of the port, and answers it
  * on its own threads. Safe for use by many threads.
  */
 final class ConsoleHandler implements ConsoleProvider.Pages {
-    static final int MAX_REQUEST_BYTES = 1 << 20;
+
     private static final int MAX_FIELDS = 8;
     private static final int MAX_WAITING = 32;
 
@@ -56,41 +57,43 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
     }
 
     @Override
-    public void handle(HttpExchange exchange) throws IOException {
+    public CompletableFuture<WebResponse> respond(WebRequest request) {
         try {
-            guard.checkSite(exchange);
-            String path = exchange.getRequestURI().getPath();
-            if (path.startsWith("/api/")) {
-                requireMethod(exchange, "POST");
-                guard.checkToken(exchange);
-                dispatch(exchange, path.substring("/api/".length()), form(exchange));
-            } else {
-                requireMethod(exchange, "GET", "HEAD");
-                respond(exchange, fileThreads, () -> PageFiles.find(path));
+            guard.checkSite(request);
+            boolean isCall = request.path().startsWith("/api/");
+            List<String> methods = isCall ? List.of("POST") : List.of("GET", "HEAD");
+            if (!methods.contains(request.method())) {
+                return CompletableFuture.completedFuture(
+                        ConsoleResponse.of(new RefusedRequest(405, "Use " + methods.get(0) + "."))
+                                .withHeader("Allow", String.join(", ", methods)));
             }
+            if (!isCall) {
+                return run(fileThreads, () -> PageFiles.find(request.path()));
+            }
+            guard.checkToken(request);
+            return dispatch(request, request.path().substring("/api/".length()), form(request.body()));
         } catch (RefusedRequest e) {
-            ConsoleResponse.of(e).send(exchange);
+            return CompletableFuture.completedFuture(ConsoleResponse.of(e));
         }
     }
 
-    private void dispatch(HttpExchange exchange, String call, UnaryOperator<String> field) {
+    private CompletableFuture<WebResponse> dispatch(WebRequest request, String call, UnaryOperator<String> field) {
         if (call.equals("site")) {
-            respond(exchange, fileThreads, () -> ConsoleResponse.json(200, Map.of("asksDatabase", asksDatabase)));
-        } else if (call.equals("login")) {
-            respond(exchange, loginThreads, () -> {
+            return run(fileThreads, () -> ConsoleResponse.json(200, Map.of("asksDatabase", asksDatabase)));
+        }
+        if (call.equals("login")) {
+            return run(loginThreads, () -> {
                 String database = asksDatabase ? field.apply("database") : "";
                 return ConsoleResponse.json(
                         200,
                         logins.logIn(database, field.apply("user"), field.apply("password"))
                                 .describe());
             });
-        } else {
-            ConsoleLogin login = logins.find(RequestGuard.header(exchange, "Flotilla-Login"));
-            respond(
-                    exchange,
-                    call.equals("run") ? editorThreads : monitorThreads,
-                    () -> ConsoleResponse.json(200, answer(login, call, field)));
         }
+        ConsoleLogin login = logins.find(request.header("Flotilla-Login"));
+        return run(
+                call.equals("run") ? editorThreads : monitorThreads,
+                () -> ConsoleResponse.json(200, answer(login, call, field)));
     }
 
     private Object answer(ConsoleLogin login, String call, UnaryOperator<String> field) throws SQLException {
@@ -114,19 +117,8 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
         return Map.of();
     }
 
-    private static void requireMethod(HttpExchange exchange, String... methods) {
-        if (!List.of(methods).contains(exchange.getRequestMethod())) {
-            exchange.getResponseHeaders().set("Allow", String.join(", ", methods));
-            throw new RefusedRequest(405, "Use " + methods[0] + ".");
-        }
-    }
-
     /** Returns the fields by their names. A missing one is empty. */
-    private static UnaryOperator<String> form(HttpExchange exchange) throws IOException {
-        byte[] body = exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
-        if (body.length > MAX_REQUEST_BYTES) {
-            throw new RefusedRequest(413, "The request is larger than 1 MiB: run long scripts with ./flotilla shell.");
-        }
+    private static UnaryOperator<String> form(byte[] body) {
         Map<String, String> fields = new HashMap<>();
         try {
             for (String field : new String(body, StandardCharsets.UTF_8).split("&", MAX_FIELDS)) {
@@ -139,19 +131,15 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
         return name -> fields.getOrDefault(name, "");
     }
 
-    private static void respond(HttpExchange exchange, ExecutorService threads, Callable<ConsoleResponse> work) {
+    private static CompletableFuture<WebResponse> run(ExecutorService threads, Callable<WebResponse> work) {
         try {
-            threads.execute(() -> {
-                try (exchange) {
-                    outcome(work).send(exchange);
-                }
-            });
+            return CompletableFuture.supplyAsync(() -> outcome(work), threads);
         } catch (RejectedExecutionException e) {
             throw new RefusedRequest(503, "The console has too many requests: try again in a moment.");
         }
     }
 
-    private static ConsoleResponse outcome(Callable<ConsoleResponse> work) {
+    private static WebResponse outcome(Callable<WebResponse> work) {
         try {
             return work.call();
         } catch (RefusedRequest e) {

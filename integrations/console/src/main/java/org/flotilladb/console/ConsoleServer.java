@@ -22,7 +22,7 @@ public final class ConsoleServer implements AutoCloseable {
         logins = new ConsoleLogins(connector);
         handler = new ConsoleHandler(new RequestGuard(host.contains(":") ? "[::1]" : host, false), logins, false);
         try {
-            port = new HttpPort(socket, Map.of(), handler, null);
+            port = new HttpPort(socket, Map.of(), handler::respond, null);
         } catch (IOException e) {
             handler.close();
             throw e;

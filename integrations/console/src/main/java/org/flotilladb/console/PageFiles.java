@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.server.node.http.WebResponse;
 
 /** The files of the page and of its libraries, from the class path. */
 final class PageFiles {
@@ -18,14 +19,14 @@ final class PageFiles {
 
     private PageFiles() {}
 
-    static ConsoleResponse find(String path) throws IOException {
+    static WebResponse find(String path) throws IOException {
         Matcher parts = PATH.matcher(path.equals("/") ? "/index.html" : path);
         if (parts.matches()) {
             String library = parts.group(1);
             String directory = library == null ? "org/flotilladb/console/" : webJar(library) + parts.group(2);
             try (InputStream file = PageFiles.class.getClassLoader().getResourceAsStream(directory + parts.group(3))) {
                 if (file != null) {
-                    return new ConsoleResponse(200, TYPES.getOrDefault(parts.group(4), ""), file.readAllBytes());
+                    return ConsoleResponse.of(200, TYPES.getOrDefault(parts.group(4), ""), file.readAllBytes());
                 }
             }
         }

@@ -1,7 +1,5 @@
 package org.flotilladb.console;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
@@ -11,7 +9,7 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import org.flotilladb.server.node.http.WebRequest;
 
 /** Keeps other web sites and other users of the machine away from the console. Immutable. */
 final class RequestGuard {
@@ -43,16 +41,17 @@ final class RequestGuard {
     }
 
     /** Refuses a site whose name resolves to this machine, and a page of another site. Any port is valid, because tunnels change it. */
-    void checkSite(HttpExchange exchange) {
-        String authority = header(exchange, "Host").toLowerCase(Locale.ROOT);
+    void checkSite(WebRequest request) {
+        String authority = request.header("Host").toLowerCase(Locale.ROOT);
         String name = authority.replaceFirst(":\\d+$", "");
-        if (exchange instanceof HttpsExchange tls ? !isInCertificate(tls, name) : !isLoopback(name)) {
+        X509Certificate own = request.certificate();
+        if (own != null ? !isInCertificate(own, name) : !isLoopback(name)) {
             throw new RefusedRequest(
                     403,
                     "The console does not answer to this host name: use "
                             + (isEncrypted ? "a name in the certificate of the node." : host + "."));
         }
-        String origin = header(exchange, "Origin");
+        String origin = request.header("Origin");
         if (!origin.isEmpty() && !origin.equalsIgnoreCase(scheme() + authority)) {
             throw new RefusedRequest(403, "The console answers only its own page: open its address.");
         }
@@ -62,8 +61,7 @@ final class RequestGuard {
         return name.equalsIgnoreCase(host) || name.matches("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
     }
 
-    private static boolean isInCertificate(HttpsExchange exchange, String name) {
-        X509Certificate own = (X509Certificate) exchange.getSSLSession().getLocalCertificates()[0];
+    private static boolean isInCertificate(X509Certificate own, String name) {
         List<String> forms = List.of(name.startsWith("[") ? expanded(name) : name, name.replaceFirst("^[^.]+", "*"));
         try {
             Collection<List<?>> names = own.getSubjectAlternativeNames();
@@ -84,15 +82,11 @@ final class RequestGuard {
         return address.replace("::", ":" + "0:".repeat(Math.max(0, zeros)));
     }
 
-    void checkToken(HttpExchange exchange) {
-        byte[] sent = header(exchange, "Authorization").getBytes(StandardCharsets.UTF_8);
+    void checkToken(WebRequest request) {
+        byte[] sent = request.header("Authorization").getBytes(StandardCharsets.UTF_8);
         if (!isEncrypted && !MessageDigest.isEqual(("Bearer " + token).getBytes(StandardCharsets.UTF_8), sent)) {
             throw new RefusedRequest(
                     403, "The token is missing or old: open the whole address that Flotilla printed at its start.");
         }
-    }
-
-    static String header(HttpExchange exchange, String name) {
-        return Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst(name), "");
     }
 }

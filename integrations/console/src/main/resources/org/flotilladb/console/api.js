@@ -26,7 +26,8 @@ export async function call(name, fields = {}) {
       headers: { Authorization: 'Bearer ' + sessionStorage.getItem('token'), 'Flotilla-Login': login()?.key ?? '' },
       body: new URLSearchParams({ tab, ...fields }),
     });
-    body = await response.json();
+    // The port answers in plain text if a request exceeds its limits.
+    body = response.headers.get('Content-Type').includes('json') ? await response.json() : { error: await response.text() };
   } catch {
     throw Object.assign(new Error('The console does not answer. If its process has ended, start it again and open the address that it prints.'), { status: 0 });
   }

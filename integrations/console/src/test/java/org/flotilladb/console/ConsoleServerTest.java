@@ -106,7 +106,7 @@ class ConsoleServerTest {
     @Test
     void malformedAndLargeRequestsAreRefused() throws IOException {
         assertStatus(400, call("login", "", "user=%"));
-        assertStatus(413, call("login", "", "x".repeat(ConsoleHandler.MAX_REQUEST_BYTES + 1)));
+        assertStatus(413, call("login", "", "x".repeat((1 << 20) + 1)));
     }
 
     @Test

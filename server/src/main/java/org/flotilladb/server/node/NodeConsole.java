@@ -14,6 +14,7 @@ import org.flotilladb.proto.tls.TlsCertificates;
 import org.flotilladb.server.node.access.NodeSecurity;
 import org.flotilladb.server.node.http.ConsoleProvider;
 import org.flotilladb.server.node.http.HttpPort;
+import org.flotilladb.server.node.http.WebResponse;
 import org.flotilladb.server.node.join.ListenAddress;
 import org.flotilladb.server.node.join.NodeStartException;
 
@@ -58,8 +59,8 @@ final class NodeConsole implements AutoCloseable {
                                 "--console needs the classes of the console: add org.flotilladb:flotilla-console to the class path."));
     }
 
-    HttpPort listen(Map<String, Supplier<CompletableFuture<HttpPort.Page>>> probes) throws IOException {
-        return new HttpPort(socket, probes, pages, isEncrypted ? certificates::serverContext : null);
+    HttpPort listen(Map<String, Supplier<CompletableFuture<WebResponse>>> probes) throws IOException {
+        return new HttpPort(socket, probes, pages::respond, isEncrypted ? certificates::serverContext : null);
     }
 
     String address(HttpPort port) {

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.flotilladb.driver.metrics.MetricSource;
 import org.flotilladb.driver.metrics.PrometheusText;
@@ -14,11 +15,11 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.ReadinessCheck;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.flotilladb.region.store.Store;
-import org.flotilladb.server.node.http.HttpPort.Page;
+import org.flotilladb.server.node.http.WebResponse;
 import org.flotilladb.server.node.monitor.BoundedWait;
 import org.flotilladb.server.node.monitor.NodeDeparture;
 
-/** Answers whether a node lives and whether it is ready, and shows its metrics, from the first moment of its start. Safe for use by many threads. */
+/** Answers whether a node lives, serves and is ready, and shows its metrics, from the first moment of its start. Safe for use by many threads. */
 final class NodeProbes implements AutoCloseable {
     private static final long MAX_SILENT_MS = 3000;
 
@@ -28,16 +29,17 @@ final class NodeProbes implements AutoCloseable {
     private static final Optional<String> NO_ANSWER = Optional.of("the cluster does not answer");
 
     private final ThreadScheduler timer = new ThreadScheduler("flotilla-probe-timer", 1);
-    private final ThreadScheduler thread = new ThreadScheduler("flotilla-probes", 1);
+    private final ClusterCheck readiness = new ClusterCheck(NodeProbes::whatIsMissing);
+    private final ClusterCheck majority = new ClusterCheck(NodeProbes::requestTimestamp);
     private volatile Supplier<String> waitsFor = () -> "the start of its Store";
     private volatile Running running;
     private final ThreadScheduler metricsThread = new ThreadScheduler("flotilla-metrics-page", 1);
 
     /** Guarded by this. */
-    private CompletableFuture<Page> metrics = CompletableFuture.completedFuture(null);
+    private CompletableFuture<WebResponse> metrics = CompletableFuture.completedFuture(null);
 
-    /** The check that has not begun yet, or null. Probes share it, so they cannot pile up. Guarded by this. */
-    private CompletableFuture<Optional<String>> next;
+    /** Whether the node has started with an empty directory, and has never been ready. */
+    private volatile boolean isJoining;
 
     private record Running(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {}
 
@@ -46,7 +48,11 @@ final class NodeProbes implements AutoCloseable {
         waitsFor = reason;
     }
 
-    /** @param cluster is called on the thread of the checks */
+    void startsEmpty() {
+        isJoining = true;
+    }
+
+    /** @param cluster is called on the threads of the checks */
     void started(Store store, NodeDeparture departure, Supplier<KeySpace> cluster, MetricSource metrics) {
         running = new Running(store, departure, cluster, metrics);
     }
@@ -55,29 +61,31 @@ final class NodeProbes implements AutoCloseable {
         return BoundedWait.of(whyNotReady(), TIMEOUT_MS, NO_ANSWER).isEmpty();
     }
 
-    Map<String, Supplier<CompletableFuture<Page>>> pages() {
+    Map<String, Supplier<CompletableFuture<WebResponse>>> pages() {
         return Map.of(
                 "/live", () -> CompletableFuture.completedFuture(page("live", whyNotLive())),
+                "/serving", () -> whyNotServing().thenApply(why -> page("serving", why)),
                 "/ready", () -> whyNotReady().thenApply(why -> page("ready", why)),
                 "/metrics", this::metrics);
     }
 
     /** Requests share a page that is being written, so they cannot pile up. */
-    private synchronized CompletableFuture<Page> metrics() {
+    private synchronized CompletableFuture<WebResponse> metrics() {
         Running node = running;
         if (node == null) {
             return CompletableFuture.completedFuture(
-                    new Page(503, "no metrics yet: this node waits for " + waitsFor.get()));
+                    WebResponse.text(503, "no metrics yet: this node waits for " + waitsFor.get()));
         }
         if (metrics.isDone()) {
             metrics = CompletableFuture.supplyAsync(
-                    () -> new Page(200, PrometheusText.of(node.metrics)), metricsThread::execute);
+                    () -> WebResponse.text(200, PrometheusText.of(node.metrics)), metricsThread::execute);
         }
         return metrics;
     }
 
-    private static Page page(String state, Optional<String> obstacle) {
-        return obstacle.map(why -> new Page(503, "not " + state + ": " + why)).orElse(new Page(200, state));
+    private static WebResponse page(String state, Optional<String> obstacle) {
+        return obstacle.map(why -> WebResponse.text(503, "not " + state + ": " + why))
+                .orElse(WebResponse.text(200, state));
     }
 
     /** Depends on no other node: a restart does not bring back a majority, and loses the data of an ephemeral node. */
@@ -90,51 +98,94 @@ final class NodeProbes implements AutoCloseable {
     /** Completes within a few seconds with the reason why no other node may end now; empty if one may. */
     private CompletableFuture<Optional<String>> whyNotReady() {
         Running node = running;
-        Optional<String> local = whyNotLive().or(() -> localObstacle(node));
-        if (local.isPresent()) {
-            return CompletableFuture.completedFuture(local);
+        if (node != null && node.departure.hasBegun() && whyNotLive().isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.of("this node is ending"));
         }
-        synchronized (this) {
-            if (next == null) {
-                next = new CompletableFuture<>();
-                thread.execute(() -> check(node));
+        return readiness.ask().thenApply(why -> {
+            if (why.isEmpty()) {
+                isJoining = false;
             }
-            CompletableFuture<Optional<String>> answer = next.copy();
-            timer.schedule(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS), () -> answer.complete(NO_ANSWER));
-            return answer;
-        }
+            return why;
+        });
+    }
+
+    /** A rollout counts an instance that serves, and then ends another one. So a new node first waits until the cluster is complete with it. */
+    private CompletableFuture<Optional<String>> whyNotServing() {
+        return isJoining ? whyNotReady() : majority.ask();
     }
 
     private Optional<String> localObstacle(Running node) {
         if (node == null || node.store.storeId() == 0) {
             return Optional.of("this node waits for " + waitsFor.get());
         }
-        if (node.departure.hasBegun()) {
-            return Optional.of("this node is ending");
-        }
         return node.store.placementSilentMs() > MAX_SILENT_MS
                 ? Optional.of("this node reaches no majority of the nodes")
                 : node.store.gate().forbiddenInsert();
     }
 
-    private void check(Running node) {
-        CompletableFuture<Optional<String>> result;
-        synchronized (this) {
-            result = next;
-            next = null;
+    private static Optional<String> whatIsMissing(Running node) {
+        ClusterAdmin admin = node.cluster.get().clusterAdmin();
+        return Optional.ofNullable(
+                ReadinessCheck.missing(admin.stores(), admin.settings(), admin::regions, Set.of(node.store.storeId())));
+    }
+
+    /** The silence of the Placement Driver shows nothing in the first seconds of a node. Its answer proves a majority. */
+    private static Optional<String> requestTimestamp(Running node) {
+        node.cluster.get().catalogEpoch(true);
+        return Optional.empty();
+    }
+
+    /** Asks the cluster on a thread of its own, unless this node knows an obstacle. Probes share a check, so they cannot pile up. */
+    private final class ClusterCheck {
+        private final ThreadScheduler thread = new ThreadScheduler("flotilla-probes", 1);
+        private final Function<Running, Optional<String>> findObstacle;
+
+        /** The check that has not begun yet, or null. It ends after the timeout also if the one before it hangs. Guarded by this. */
+        private CompletableFuture<Optional<String>> next;
+
+        private boolean isQueued;
+
+        ClusterCheck(Function<Running, Optional<String>> findObstacle) {
+            this.findObstacle = findObstacle;
         }
-        try {
-            ClusterAdmin admin = node.cluster.get().clusterAdmin();
-            result.complete(Optional.ofNullable(ReadinessCheck.missing(
-                    admin.stores(), admin.settings(), admin::regions, Set.of(node.store.storeId()))));
-        } catch (KeySpaceException e) {
-            result.complete(Optional.of(e.getMessage()));
+
+        synchronized CompletableFuture<Optional<String>> ask() {
+            Running node = running;
+            Optional<String> local = whyNotLive().or(() -> localObstacle(node));
+            if (local.isPresent()) {
+                return CompletableFuture.completedFuture(local);
+            }
+            if (next == null || next.isDone()) {
+                CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+                timer.schedule(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS), () -> answer.complete(NO_ANSWER));
+                next = answer;
+            }
+            if (!isQueued) {
+                isQueued = true;
+                thread.execute(() -> check(node));
+            }
+            return next;
+        }
+
+        private void check(Running node) {
+            CompletableFuture<Optional<String>> result;
+            synchronized (this) {
+                result = next;
+                next = null;
+                isQueued = false;
+            }
+            try {
+                result.complete(findObstacle.apply(node));
+            } catch (KeySpaceException e) {
+                result.complete(Optional.of(e.getMessage()));
+            }
         }
     }
 
     @Override
     public void close() {
-        thread.close();
+        readiness.thread.close();
+        majority.thread.close();
         metricsThread.close();
         timer.close();
     }

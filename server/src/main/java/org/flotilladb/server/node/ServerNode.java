@@ -189,6 +189,9 @@ public final class ServerNode implements AutoCloseable {
             exposed = security.isExposed(address.getAddress());
             startsOver = options.ephemeral() && (lobby != null || !join.isEmpty() || given.size() > 1);
             clearIfRemoved(notice);
+            if (directory.storeId() == 0) {
+                probes.startsEmpty();
+            }
             LogStore logs = keep(
                     options.acceptLostLog()
                             ? RocksLogStore.openLost(directory.logPath())
@@ -263,6 +266,17 @@ public final class ServerNode implements AutoCloseable {
             if (lobby != null) {
                 lobby.close();
             }
+            missing = new MissingNodes(transport, () -> others(own, data));
+            founding = keep(FoundingMonitor.watch(
+                    scheduler, options.timing().foundingCheckMs(), this::hasCluster, missing, notice));
+            majority = keep(new MajorityMonitor(
+                            scheduler,
+                            options.timing().majorityCheckMs(),
+                            store::placementSilentMs,
+                            this::otherNodes,
+                            missing::find,
+                            message -> LOG.warn("{}", message))
+                    .start());
             authenticator = authenticator(own);
             // A witness has no rows, so it would be the slowest place for a session.
             sessions = new SessionHost(
@@ -278,19 +292,6 @@ public final class ServerNode implements AutoCloseable {
             backups =
                     keep(new NodeBackups(store, transport, keep(forBackups), keep(forChecks), options.backupPlaces()));
             options.restores().forEach(backups::expectRestore);
-            keep(NettyServer.bind(threads, address, policy, security.server(authenticator), new Requests(true, null)));
-            store.start();
-            missing = new MissingNodes(transport, () -> others(own, data));
-            founding = keep(FoundingMonitor.watch(
-                    scheduler, options.timing().foundingCheckMs(), this::hasCluster, missing, notice));
-            majority = keep(new MajorityMonitor(
-                            scheduler,
-                            options.timing().majorityCheckMs(),
-                            store::placementSilentMs,
-                            this::otherNodes,
-                            missing::find,
-                            message -> LOG.warn("{}", message))
-                    .start());
             removal = keep(RemovalMonitor.watch(scheduler, store, notice, fatal));
             keep(new SecurityMonitor(
                             scheduler, new SystemClock(), security::warning, message -> LOG.warn("{}", message))
@@ -300,6 +301,9 @@ public final class ServerNode implements AutoCloseable {
                 keep(new DiscoveryMonitor(this::strangers, missing));
             }
             departure = new NodeDeparture(store, missing, options.ephemeral(), backups.last());
+            // Requests may use all of these parts.
+            keep(NettyServer.bind(threads, address, policy, security.server(authenticator), new Requests(true, null)));
+            store.start();
             probes.startWaitsFor(() -> "the other nodes of a new cluster. " + founding.waitsFor());
             MetricSource metrics = new MetricSource(own, this::status, values -> {
                 values.put("disk_available_bytes", disk.usableBytes());

@@ -364,7 +364,7 @@ class ModuleDependencyTest {
                                 "org.h2.result",
                                 "org.h2.util",
                                 "org.h2.value",
-                                "com.sun.net.httpserver",
+                                "io.netty..",
                                 "com.sun.management..")),
                 // These packages have the same names and types in the one jar.
                 new Module(
@@ -373,8 +373,7 @@ class ModuleDependencyTest {
                         List.of(
                                 "org.flotilladb.server.node.http",
                                 "org.flotilladb.driver.health",
-                                "org.flotilladb.engine",
-                                "com.sun.net.httpserver")),
+                                "org.flotilladb.engine")),
                 new Module(
                         "cli",
                         List.of(CLI),

@@ -1,9 +1,9 @@
 package org.flotilladb.server.node.http;
 
-import com.sun.net.httpserver.HttpHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
 
 /** The optional module {@code console}, which a node finds with {@link java.util.ServiceLoader}. */
 public interface ConsoleProvider {
@@ -23,7 +23,10 @@ public interface ConsoleProvider {
     }
 
     /** A console for an {@link HttpPort}. Safe for use by many threads. */
-    interface Pages extends HttpHandler, AutoCloseable {
+    interface Pages extends AutoCloseable {
+        /** Does not block. */
+        CompletableFuture<WebResponse> respond(WebRequest request);
+
         /** The address for the browser. It contains the token, so it is a secret. */
         String address(int port);
 
