@@ -1,6 +1,7 @@
 package org.flotilladb.driver;
 
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -39,12 +40,12 @@ final class ProcessEnd {
 
     synchronized void watch() {
         if (hook == null) {
-            hook = new Thread(this::begin, "flotilla-shutdown");
+            hook = new Hook();
             try {
                 Runtime.getRuntime().addShutdownHook(hook);
             } catch (IllegalStateException e) {
                 // A hook of the application opens the first database.
-                delayExit();
+                findExitingThread().ifPresent(this::delayExit);
             }
         }
     }
@@ -60,25 +61,41 @@ final class ProcessEnd {
         }
     }
 
-    private void begin() {
-        delayExit();
-        atBeginning.run();
+    /** The exiting thread starts each hook. That identifies it also if it is virtual, and so in no list of threads. */
+    private final class Hook extends Thread {
+        private Thread exiting;
+
+        Hook() {
+            super("flotilla-shutdown");
+        }
+
+        @Override
+        public synchronized void start() {
+            exiting = Thread.currentThread();
+            super.start();
+        }
+
+        @Override
+        public void run() {
+            delayExit(exiting);
+            atBeginning.run();
+        }
     }
 
-    /** Returns when the JVM can no longer end before the last task. */
-    private void delayExit() {
-        Thread exiting = Thread.getAllStackTraces().entrySet().stream()
+    private static Optional<Thread> findExitingThread() {
+        return Thread.getAllStackTraces().entrySet().stream()
                 .filter(each -> Arrays.stream(each.getValue())
                         .anyMatch(frame -> frame.getClassName().equals("java.lang.ApplicationShutdownHooks")
                                 && frame.getMethodName().equals("runHooks")))
                 .map(each -> each.getKey())
-                .findAny()
-                .orElse(null);
-        if (exiting != null) {
-            CompletableFuture<Void> locked = new CompletableFuture<>();
-            start(() -> runAfterHooks(exiting, locked));
-            locked.join();
-        }
+                .findAny();
+    }
+
+    /** Returns when the JVM can no longer end before the last task. */
+    private void delayExit(Thread exiting) {
+        CompletableFuture<Void> locked = new CompletableFuture<>();
+        startDaemon(() -> runAfterHooks(exiting, locked));
+        locked.join();
     }
 
     private void runAfterHooks(Thread exiting, CompletableFuture<Void> locked) {
@@ -93,8 +110,8 @@ final class ProcessEnd {
                         LockSupport.parkNanos(POLL_NS);
                     }
                 }
-                TimeUnit.MILLISECONDS.timedJoin(start(afterHooks), MAX_LAST_TASK_MS);
-                TimeUnit.MILLISECONDS.timedJoin(start(stopNodes), MAX_NODES_MS);
+                TimeUnit.MILLISECONDS.timedJoin(startDaemon(afterHooks), MAX_LAST_TASK_MS);
+                TimeUnit.MILLISECONDS.timedJoin(startDaemon(stopNodes), MAX_NODES_MS);
             }
         } catch (ClassNotFoundException | InterruptedException e) {
             // The JVM ends without the task.
@@ -109,7 +126,7 @@ final class ProcessEnd {
                         .anyMatch(frame -> frame.getClassName().equals(LAST_STEP));
     }
 
-    private static Thread start(Runnable task) {
+    private static Thread startDaemon(Runnable task) {
         Thread thread = new Thread(task, "flotilla-shutdown");
         thread.setDaemon(true);
         thread.start();

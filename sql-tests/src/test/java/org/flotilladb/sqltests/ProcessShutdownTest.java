@@ -24,6 +24,7 @@ import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.sqltests.processes.JavaProcess;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,16 +44,32 @@ class ProcessShutdownTest {
         String url = "jdbc:flotilla:" + form.formatted(folder.resolve("d"), ReservedPorts.address());
         try (JavaProcess process = JavaProcess.start(folder, WritesAtItsEnd.class.getName(), List.of(url))) {
             assertEquals(0, process.waitFor(TIMEOUT_MS), process.toString());
-            try (FlotillaDataSource source = new FlotillaDataSource()) {
-                source.setUrl(url);
-                try (Connection connection = source.getConnection();
-                        Statement statement = connection.createStatement()) {
-                    statement.execute("INSERT INTO t VALUES (DEFAULT)");
-                    ResultSet rows = statement.executeQuery("SELECT LISTAGG(id) WITHIN GROUP (ORDER BY id) FROM t");
-                    rows.next();
-                    assertEquals("1,2,3", rows.getString(1), process.toString());
-                }
-            }
+            assertEquals("1,2,3", idsAfterInsert(url), process.toString());
+        }
+    }
+
+    @Test
+    @EnabledIfEnvironmentVariable(named = "FLOTILLA_NEWER_JDK", matches = ".+")
+    void exitOnVirtualThreadClosesDatabase(@TempDir Path folder) throws Exception {
+        String url = "jdbc:flotilla:file:" + folder.resolve("d");
+        List<String> command = new ArrayList<>(
+                JavaProcess.command(JavaProcess.USUAL_OPTIONS, ExitsOnVirtualThread.class.getName(), List.of(url)));
+        command.set(
+                0, Path.of(System.getenv("FLOTILLA_NEWER_JDK"), "bin", "java").toString());
+        try (JavaProcess process = JavaProcess.start(folder, command, line -> {})) {
+            assertEquals(7, process.waitFor(TIMEOUT_MS), process.toString());
+            assertEquals("1,2,3", idsAfterInsert(url), process.toString());
+        }
+    }
+
+    private static String idsAfterInsert(String url) throws SQLException {
+        try (FlotillaDataSource source = new FlotillaDataSource(url, "", "");
+                Connection connection = source.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("INSERT INTO t VALUES (DEFAULT)");
+            ResultSet rows = statement.executeQuery("SELECT LISTAGG(id) WITHIN GROUP (ORDER BY id) FROM t");
+            rows.next();
+            return rows.getString(1);
         }
     }
 
@@ -97,6 +114,19 @@ class ProcessShutdownTest {
                     e.printStackTrace();
                 }
             }));
+        }
+    }
+
+    static final class ExitsOnVirtualThread {
+        private ExitsOnVirtualThread() {}
+
+        public static void main(String[] args) throws Exception {
+            WritesAtItsEnd.main(args);
+            Runnable exit = () -> System.exit(7);
+            ((Thread) Thread.class
+                            .getMethod("startVirtualThread", Runnable.class)
+                            .invoke(null, exit))
+                    .join();
         }
     }
 
