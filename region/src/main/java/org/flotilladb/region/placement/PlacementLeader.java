@@ -133,6 +133,7 @@ final class PlacementLeader {
     void tick() {
         long nowNs = clock.nanoTime();
         if (leads) {
+            engine.awake(nowNs);
             // In each tick, because the first statements of a new cluster need its version.
             raiseVersion();
         }
@@ -184,6 +185,7 @@ final class PlacementLeader {
         // Without a lease, another leader may already have made other decisions.
         boolean decides = leaseHolds.getAsBoolean();
         for (RegionHeartbeat report : request.getRegionsList()) {
+            engine.awake(nowNs);
             RegionRequest instruction = engine.report(report, nowNs);
             if (instruction != null && decides) {
                 response.addInstructions(instruction);
@@ -217,6 +219,7 @@ final class PlacementLeader {
                     .build();
         }
         versions.report(known.getId(), heartbeat.getHighestVersion());
+        engine.awake(nowNs);
         engine.heartbeat(heartbeat, nowNs);
         if (heartbeat.getPhase() != StorePhase.PHASE_RUNNING) {
             nextPassNs = Math.min(nextPassNs, nowNs + HURRIED_PASS_NS);

@@ -134,6 +134,20 @@ class DeploymentSimulationTest {
     }
 
     @Test
+    void instanceThatWakesLastAfterPauseOfAllStays() {
+        for (int last = 0; last < 3; last++) {
+            SimDeployment world = SimDeployment.of(1, true, SERVER, SERVER, SERVER);
+            List<Long> stores = world.stores();
+            world.running().forEach(instance -> instance.pause(60_000));
+            world.running().get(last).pause(62_000);
+            world.run(80_000);
+
+            assertEquals(stores, world.stores());
+            assertVoters(3, world);
+        }
+    }
+
+    @Test
     void instanceDoesNotLeaveItsGroupsToOneThatWasKilledAtTheSameTime() {
         killOneAndEndAnother();
         assertThrows(SimulationFailure.class, () -> killOneAndEndAnother("vote-handed-to-silent-store"));

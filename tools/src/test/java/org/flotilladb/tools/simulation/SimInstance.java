@@ -185,6 +185,10 @@ final class SimInstance {
         process.schedule(POLL_NS, condition.getAsBoolean() ? next : () -> when(condition, next));
     }
 
+    void pause(long forMs) {
+        process.pause(forMs * 1_000_000);
+    }
+
     void kill() {
         process.crash();
         world.network.unregister(address);

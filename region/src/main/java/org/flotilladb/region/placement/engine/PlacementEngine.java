@@ -63,6 +63,9 @@ public final class PlacementEngine {
     /** An ephemeral Store is gone after this multiple of the time after which it is unresponsive. */
     private static final int EPHEMERAL_PATIENCE = 2;
 
+    /** Longer than an election. A leader that is still the leader after this time was paused together with its followers. */
+    private static final long PAUSE_NS = 3_000_000_000L;
+
     private final ClusterView cluster;
     private final RegionTable regions;
     private final OperatorController operators;
@@ -77,6 +80,7 @@ public final class PlacementEngine {
     private final HandOverCheck handOver;
     private final ReadDemand readDemand;
     private long patrolled;
+    private long awakeNs;
 
     /**
      * @param regions shared with the caller, which adds heartbeats to it while another peer is the leader
@@ -112,11 +116,20 @@ public final class PlacementEngine {
     /** Called when this peer becomes the leader. There are no operators yet, and no Store counts as unresponsive. */
     public void lead(long term, long nowNs) {
         cluster.at(nowNs);
+        awakeNs = nowNs;
         operators.restart(term << ID_BITS_PER_TERM);
         cluster.stores().forEach(store -> store.restart(nowNs));
         readDemand.restart();
         home.restart();
         patrolled = 0;
+    }
+
+    /** Called in each tick of the leader, and before it decides. While it was paused, it could not hear any Store. */
+    public void awake(long nowNs) {
+        if (nowNs - awakeNs > PAUSE_NS) {
+            cluster.stores().forEach(store -> store.restart(nowNs));
+        }
+        awakeNs = nowNs;
     }
 
     public void policy(PlacementPolicy policy) {
