@@ -15,6 +15,7 @@ import javax.sql.XADataSource;
 import org.flotilladb.driver.DataSourceNodes;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.ExposedRegistration;
+import org.flotilladb.driver.NodeStarter;
 import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
 
 /**
@@ -31,6 +32,8 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
 
     private final Properties settings = new Properties();
     private final DataSourceNodes nodes = new DataSourceNodes();
+    private final NodeStarter starter = new NodeStarter(this);
+    private volatile boolean isUsed;
     private String url;
     private String user = "";
     private String password = "";
@@ -75,6 +78,7 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         if (url == null) {
             throw new SQLException("The DataSource has no URL: call setUrl(\"jdbc:flotilla:...\").", "08001");
         }
+        isUsed = true;
         Properties properties = new Properties();
         properties.putAll(settings);
         // The URL may contain the user and the password.
@@ -88,10 +92,23 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
     }
 
     /**
+     * Starts the node of a {@code node:} URL without waiting for the cluster, after the properties are set. Otherwise the first
+     * connection starts it. It logs a failure, and tries again until {@link #close}. With other URLs it does nothing.
+     */
+    public void start() {
+        if (NodeStarter.isForNode(url)) {
+            starter.start();
+        }
+    }
+
+    /**
      * Whether an instance may end now: all replicas are complete, and respond. With a {@code node:} URL, this also needs a running
-     * node, which the first connection starts. False if the cluster does not answer.
+     * node. If no connection was requested yet, this method {@linkplain #start starts} it. False if the cluster does not answer.
      */
     public boolean isReady() {
+        if (!isUsed) {
+            start();
+        }
         try {
             Optional<Boolean> ofNode = url == null ? Optional.of(false) : DatabaseAccess.isNodeReady(url, settings);
             if (ofNode.isPresent()) {
@@ -233,6 +250,7 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
      */
     @Override
     public void close() {
+        starter.close();
         nodes.close();
     }
 

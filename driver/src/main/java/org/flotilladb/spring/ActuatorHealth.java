@@ -185,15 +185,20 @@ final class ActuatorHealth implements BeanPostProcessor {
 
     /** Decides without a connection, because an application may start while its database does not run. */
     private static boolean isOfFlotilla(DataSource source) {
+        return DatabaseAccess.accepts(urlOf(source));
+    }
+
+    /** Empty if neither the DataSource nor one that it wraps has a URL. */
+    static String urlOf(DataSource source) {
         Object wrapper = source;
         for (int i = 0; wrapper != null && i < MAX_WRAPPERS; i++) {
             PropertyAccessor properties = new BeanWrapperImpl(wrapper);
             if (first(properties, "jdbcUrl", "url") instanceof String url) {
-                return DatabaseAccess.accepts(url);
+                return url;
             }
             wrapper = first(properties, "targetDataSource", "dataSource");
         }
-        return false;
+        return "";
     }
 
     private static Object first(PropertyAccessor properties, String... names) {

@@ -15,6 +15,7 @@ import org.springframework.util.ClassUtils;
 public final class BootDefaults
         implements ApplicationContextInitializer<ConfigurableApplicationContext>, BeanFactoryPostProcessor {
     private static final String METRICS = "flotillaMetrics";
+    private static final String NODES = "flotillaNodes";
 
     static {
         // A modular application may leave the jars of Spring that it does not name on the class path.
@@ -33,6 +34,9 @@ public final class BootDefaults
         beans.addBeanPostProcessor(new DataSourceDefaults(beans));
         beans.addBeanPostProcessor(new ActuatorHealth(beans));
         TestDatabaseFallback.addTo(beans);
+        if (!beans.containsSingleton(NODES)) {
+            beans.registerSingleton(NODES, new NodeLifecycle(beans));
+        }
         if (ClassUtils.isPresent(
                         "io.micrometer.core.instrument.binder.MeterBinder", BootDefaults.class.getClassLoader())
                 && beans instanceof BeanDefinitionRegistry registry

@@ -180,6 +180,56 @@ class ChangingNodesTest {
         fourth.close();
         await(() -> get(http, "/ready").equals("503 not ready: this node reaches no majority of the nodes"));
         assertEquals("200 live", get(http, "/live"));
+        assertEquals("503 not serving: this node reaches no majority of the nodes", get(http, "/serving"));
+    }
+
+    @Test
+    @Tag("heavy")
+    void restartedNodeServesBesideMissingOneButNewNodeWaits() {
+        List<String> peers = ReservedPorts.addresses(4);
+        List<String> http = ReservedPorts.addresses(4);
+        IntFunction<NodeOptions> options = i -> NodeOptions.of(folder.resolve("n" + i), peers.get(i))
+                .withPeers(peers.subList(0, 3))
+                .withHttp(http.get(i))
+                .withTiming(NodeTiming.FAST);
+        List<ServerNode> started = startThree(options);
+        started.get(2).close();
+        started.get(0).close();
+
+        start(options.apply(0));
+        await(() -> get(http.get(0), "/serving").equals("200 serving"));
+        await(() -> get(http.get(0), "/ready").startsWith("503 not ready: "));
+        start(options.apply(3));
+        assertTrue(get(http.get(3), "/serving").startsWith("503 not serving: "));
+
+        start(options.apply(2));
+        await(() -> get(http.get(3), "/serving").equals("200 serving"));
+        assertEquals(List.of(), failures);
+    }
+
+    @Test
+    void dataSourceStartsItsNodeWithoutConnectionAndCloseEndsIt() {
+        String http = ReservedPorts.address();
+        String url = "jdbc:flotilla:node:" + folder + ";HTTP=" + http + ";LISTEN=" + ReservedPorts.address();
+        try (FlotillaDataSource source = new FlotillaDataSource(url, "", "")) {
+            source.start();
+            await(() -> get(http, "/serving").equals("200 serving"));
+        }
+        assertTrue(get(http, "/live").contains("ConnectException"));
+        try (FlotillaDataSource source = new FlotillaDataSource(url, "", "")) {
+            await(source::isReady);
+        }
+    }
+
+    @Test
+    void closeEndsStartThatWaitsForOthers() {
+        String http = ReservedPorts.address();
+        String url = "jdbc:flotilla:node:" + folder + ";HTTP=" + http + ";DISCOVER=" + ReservedPorts.address();
+        try (FlotillaDataSource source = new FlotillaDataSource(url, "", "")) {
+            source.start();
+            await(() -> get(http, "/serving").contains("not serving: this node waits for 3 nodes"));
+        }
+        assertTrue(get(http, "/live").contains("ConnectException"));
     }
 
     @Test

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.net.Proxy;
+import java.net.URI;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import javax.sql.DataSource;
 import org.flotilladb.FlotillaDataSource;
@@ -84,6 +88,31 @@ class ActuatorTest {
                 assertFalse(Thread.interrupted());
             }
             assertTrue(registry.get("flotilla.regions").gauges().stream().anyMatch(each -> each.getId().getTag("node").contains("second")));
+        }
+    }
+
+    @Test
+    void nodeOfUnusedPoolStartsWithTheApplication() throws Exception {
+        List<String> addresses = UrlsTest.reserveAddresses(2);
+        String url = "jdbc:flotilla:node:" + directory + ";LISTEN=" + addresses.get(0) + ";HTTP=" + addresses.get(1);
+        SpringApplicationBuilder builder = new SpringApplicationBuilder(Harbor.class).initializers((GenericApplicationContext context) -> {
+            context.registerBean("used", DataSource.class, () -> pool("jdbc:flotilla:mem:used"), bean -> bean.setPrimary(true));
+            context.registerBean("unused", DataSource.class, () -> pool(url));
+        });
+        try (ConfigurableApplicationContext application = start(builder)) {
+            while (!answers("http://" + addresses.get(1) + "/serving")) {
+                assertFalse(Thread.interrupted());
+                LockSupport.parkNanos(20_000_000);
+            }
+        }
+    }
+
+    private static boolean answers(String page) {
+        try {
+            URI.create(page).toURL().openConnection(Proxy.NO_PROXY).getInputStream().close();
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 
