@@ -54,6 +54,13 @@ final class OpenDatabases {
     /** DDL statements need this memory. */
     private static final long MIN_TRANSACTION_BYTES = 1_000_000;
 
+    static {
+        // Netty would leave a listener in the JVM's flight recorder, and so keep the classes of an undeployed
+        // application. In the one
+        // jar, this property has another name, and does not reach the application's own Netty.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+    }
+
     /**
      * An open database. Its lock is held while the database is opened or closed. A closed database is removed from the
      * map.
