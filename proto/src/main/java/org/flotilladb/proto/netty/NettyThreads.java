@@ -8,6 +8,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.HashedWheelTimer;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.internal.InternalThreadLocalMap;
@@ -42,6 +43,9 @@ public final class NettyThreads implements AutoCloseable {
     /** Null until another node connects. Written under the monitor. */
     private volatile EventLoop peerLoop;
 
+    /** Guarded by this. */
+    private boolean closed;
+
     public NettyThreads(String name, int threads) {
         this(name, loops(name, threads));
     }
@@ -73,7 +77,7 @@ public final class NettyThreads implements AutoCloseable {
 
     /** The event loop for the connections that other nodes have opened. */
     synchronized EventLoop peerLoop() {
-        if (peerLoop == null && !group.isShuttingDown()) {
+        if (peerLoop == null && !closed) {
             peerLoop = loops(name + "-peers", 1).next();
         }
         return peerLoop == null ? group.next() : peerLoop;
@@ -109,10 +113,18 @@ public final class NettyThreads implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        timer.stop();
-        group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        if (peerLoop != null) {
-            peerLoop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        if (!closed) {
+            closed = true;
+            timer.stop();
+            group.forEach(NettyThreads::endAfterItsTasks);
+            if (peerLoop != null) {
+                endAfterItsTasks(peerLoop);
+            }
         }
+    }
+
+    /** A loop that ends closes its connections first, so the messages in its queue would be lost. */
+    private static void endAfterItsTasks(EventExecutor loop) {
+        loop.execute(() -> loop.shutdownGracefully(0, 1, TimeUnit.SECONDS));
     }
 }

@@ -1,6 +1,7 @@
 package org.flotilladb.proto.netty;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -93,6 +94,43 @@ class NettyTransportTest {
             ofNode.send(address(server), message);
             assertEquals(message, node.messages.poll(LONG_MS, TimeUnit.MILLISECONDS));
             ofNode.close();
+        }
+    }
+
+    @Test
+    void requestLeavesBeforeBusyThreadEnds() throws Exception {
+        BlockingQueue<MessageHandler.Responder> arrived = new LinkedBlockingQueue<>();
+        MessageHandler node = new MessageHandler() {
+            @Override
+            public void onMessage(Envelope message) {}
+
+            @Override
+            public void onRequest(Envelope request, Responder responder) {
+                arrived.add(responder);
+            }
+        };
+        CompletableFuture<Void> isBusy = new CompletableFuture<>();
+        CompletableFuture<Void> mayContinue = new CompletableFuture<>();
+        NettyThreads own = NettyThreads.ofClient("test-client");
+        try (NettyServer server = NettyServer.bind(
+                threads,
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                new AsNode(),
+                ServerSecurity.NONE,
+                node)) {
+            try (NettyTransport client =
+                    new NettyTransport(own, HandshakePolicy.CLIENT, ClientSecurity.NONE, own::close)) {
+                var unused = client.ask(address(server), STATUS_REQUEST, LONG_MS)
+                        .thenRun(() -> {
+                            isBusy.complete(null);
+                            mayContinue.join();
+                        });
+                arrived.take().respond(status(1));
+                isBusy.get();
+                client.request(address(server), STATUS_REQUEST, LONG_MS, new Outcome());
+            }
+            mayContinue.complete(null);
+            assertNotNull(arrived.poll(LONG_MS, TimeUnit.MILLISECONDS));
         }
     }
 
