@@ -74,7 +74,7 @@ spec:
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: SPRING_DATASOURCE_URL
-              value: "jdbc:flotilla:node:/data/node;DISCOVER=app-nodes:7411;EXPECT=3;EPHEMERAL=TRUE;HTTP=0.0.0.0:7412;CERTS=/certs;LABEL=host=$(MACHINE)"
+              value: "jdbc:flotilla:node:/data/node;DISCOVER=app-nodes:7411;EXPECT=3;START_TIMEOUT_MS=600000;EPHEMERAL=TRUE;HTTP=0.0.0.0:7412;CERTS=/certs;LABEL=host=$(MACHINE)"
             - name: SPRING_DATASOURCE_USERNAME
               value: SA
             - name: SPRING_DATASOURCE_PASSWORD
@@ -86,20 +86,27 @@ spec:
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 2Gi}
-          # /ready fails at all nodes while one is missing. As the readiness probe, it would take all pods out of the service.
+          # A new pod passes when no node is missing. A container that restarts with its data passes when it reaches a majority.
           startupProbe:
-            httpGet: {path: /ready, port: probes}
+            httpGet: {path: /serving, port: probes}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 1800
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 5
+            timeoutSeconds: 5
+          # A process that hangs is killed after 45 s at most.
           livenessProbe:
             httpGet: {path: /live, port: probes}
-            periodSeconds: 20
+            periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 8
+          # The service needs some seconds to stop sending requests to a pod that ends.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -51,7 +51,7 @@ spec:
     metadata:
       labels: {app: app}
     spec:
-      # The longest time that a pod waits for a missing one before it ends.
+      # The hook waits up to 840 s for a missing pod. The rest is for the end of the process.
       terminationGracePeriodSeconds: 900
       securityContext:
         runAsNonRoot: true
@@ -73,7 +73,7 @@ spec:
             - name: MACHINE
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: SPRING_DATASOURCE_URL
-              value: "jdbc:flotilla:node:/data/node;DISCOVER=app-nodes:7411;EXPECT=3;HTTP=0.0.0.0:7412;CERTS=/certs;LABEL=host=$(MACHINE)"
+              value: "jdbc:flotilla:node:/data/node;DISCOVER=app-nodes:7411;EXPECT=3;START_TIMEOUT_MS=600000;HTTP=0.0.0.0:7412;CERTS=/certs;LABEL=host=$(MACHINE)"
             - name: SPRING_DATASOURCE_USERNAME
               value: SA
             - name: SPRING_DATASOURCE_PASSWORD
@@ -85,21 +85,24 @@ spec:
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 2Gi}
-          # /ready fails at all nodes while one is missing. As the readiness probe, it would take all pods out of the service.
+          # A new pod passes when no node is missing. A container that restarts with its data passes when it reaches a majority.
           startupProbe:
-            httpGet: {path: /ready, port: probes}
+            httpGet: {path: /serving, port: probes}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 1800
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 5
+            timeoutSeconds: 5
+          # A process that hangs is killed after 45 s at most.
           livenessProbe:
             httpGet: {path: /live, port: probes}
-            periodSeconds: 20
+            periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 6
-          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end.
+            terminationGracePeriodSeconds: 8
+          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end, unless its node is silent.
           lifecycle:
             preStop:
               exec:
@@ -107,9 +110,12 @@ spec:
                   - bash
                   - -c
                   - |
-                    while exec 3<>/dev/tcp/127.0.0.1/7412; do
+                    # The service needs some seconds to stop sending requests to this pod.
+                    sleep 5
+                    silent=0
+                    while ((SECONDS < 840 && silent < 3)) && exec 3<>/dev/tcp/127.0.0.1/7412; do
                       printf 'GET /ready HTTP/1.0\r\n\r\n' >&3
-                      read -r _ status _ <&3
+                      if read -r -t 5 _ status _ <&3; then silent=0; else ((++silent)); fi
                       [ "$status" != 200 ] || break
                       sleep 1
                     done

@@ -1,9 +1,10 @@
 # A cluster of three nodes. The Dockerfile beside this file builds the image. Before the first start, create the certificate of the
-# nodes and store it as a secret. It has the names of all pods; add more names before you add more pods:
-#   flotilla certs certs flotilla-0.flotilla,flotilla-1.flotilla,flotilla-2.flotilla
+# nodes and store it as a secret. It must have the names of all pods, here of ten:
+#   flotilla certs certs "$(echo flotilla-{0..9}.flotilla | tr ' ' ,)"
 #   kubectl create secret generic flotilla-certs --from-file=certs/flotilla-0.flotilla
 #   kubectl apply -f kubernetes.yaml
 # Applications in the same namespace connect to flotilla-0.flotilla:7411,flotilla-1.flotilla:7411,flotilla-2.flotilla:7411.
+# docs/deployment.md explains the probes, and how to scale.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,7 +44,7 @@ spec:
     metadata:
       labels: {app: flotilla}
     spec:
-      # The longest time that a pod waits for a missing one before it ends.
+      # The hook waits up to 840 s for a missing pod. The rest is for the end of the process.
       terminationGracePeriodSeconds: 900
       securityContext:
         runAsNonRoot: true
@@ -88,17 +89,19 @@ spec:
             httpGet: {path: /live, port: probes}
             periodSeconds: 2
             failureThreshold: 60
+          # A process that hangs is killed after 45 s at most.
           livenessProbe:
             httpGet: {path: /live, port: probes}
-            periodSeconds: 20
-            timeoutSeconds: 5
-            failureThreshold: 6
-          # Clients reach pods that are not ready, too.
-          readinessProbe:
-            httpGet: {path: /ready, port: probes}
             periodSeconds: 5
             timeoutSeconds: 5
-          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end.
+            failureThreshold: 6
+            terminationGracePeriodSeconds: 8
+          # It paces rollouts and evictions. Clients reach pods that are not ready, too.
+          readinessProbe:
+            httpGet: {path: /serving, port: probes}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # A StatefulSet with parallel pods ends a pod although another is missing. So the pod waits until it may end, unless its node is silent.
           lifecycle:
             preStop:
               exec:
@@ -106,9 +109,10 @@ spec:
                   - bash
                   - -c
                   - |
-                    while exec 3<>/dev/tcp/127.0.0.1/7412; do
+                    silent=0
+                    while ((SECONDS < 840 && silent < 3)) && exec 3<>/dev/tcp/127.0.0.1/7412; do
                       printf 'GET /ready HTTP/1.0\r\n\r\n' >&3
-                      read -r _ status _ <&3
+                      if read -r -t 5 _ status _ <&3; then silent=0; else ((++silent)); fi
                       [ "$status" != 200 ] || break
                       sleep 1
                     done

@@ -1,6 +1,6 @@
 # The application with an archive of its classes, for a quick start. See "Options of the JVM" in docs/performance.md.
 #   mvn package && docker build -t ships-log .
-# Give the containers their URL in SPRING_DATASOURCE_URL, and SERVER_ADDRESS=0.0.0.0.
+# Give the containers their URL in SPRING_DATASOURCE_URL, as the manifests in packaging do.
 ARG JAVA_IMAGE=eclipse-temurin:17-jre
 FROM $JAVA_IMAGE
 COPY target/ships-log.jar /tmp/
@@ -14,5 +14,6 @@ RUN java -Xshare:dump \
  && test -s classes.jsa \
  && rm -r /tmp/training \
  && install -d -o 10001 -g 10001 data
+ENV SERVER_ADDRESS=0.0.0.0 SERVER_PORT=8080
 USER 10001:10001
 ENTRYPOINT ["java", "-XX:+UseSerialGC", "-XX:SharedArchiveFile=classes.jsa", "-jar", "ships-log.jar"]

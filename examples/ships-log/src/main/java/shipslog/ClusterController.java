@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.boot.context.event.ApplicationReadyEvent;
-import org.springframework.context.event.EventListener;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
@@ -19,6 +19,7 @@ import org.springframework.web.bind.annotation.RestController;
 /**
  * Returns the state of the cluster for the page. An application that only uses the database does not need this class.
  */
+@EnableScheduling
 @RestController
 @RequestMapping("/api")
 class ClusterController {
@@ -46,6 +47,8 @@ class ClusterController {
     /** Known after the first read of the own replica. */
     private volatile String address;
 
+    private volatile boolean isAnnounced;
+
     ClusterController(
             JdbcClient sql,
             @Value("${instance}") int number,
@@ -57,13 +60,16 @@ class ClusterController {
         this.urls = urls;
     }
 
-    /** Tells the script when an old instance may end. Kubernetes would ask the node itself, by HTTP. */
-    @EventListener(ApplicationReadyEvent.class)
-    void announceReadiness() throws InterruptedException {
-        while (!sql.sql("SELECT FLOTILLA_READY()").query(Boolean.class).single()) {
-            Thread.sleep(200);
+    /**
+     * Tells the script when an old instance may end. Kubernetes asks the node itself, by HTTP. The start of the application must not
+     * wait for this: while another instance is missing, this one would get no traffic.
+     */
+    @Scheduled(fixedDelay = 200)
+    void announceReadiness() {
+        if (!isAnnounced && sql.sql("SELECT FLOTILLA_READY()").query(Boolean.class).single()) {
+            isAnnounced = true;
+            System.out.println("Instance " + number + " is ready");
         }
-        System.out.println("Instance " + number + " is ready");
     }
 
     @GetMapping("/pages")
