@@ -139,5 +139,5 @@ END
 stop_machine() {
   local id
   pkill -x -P $$ kubelet || true
-  for id in $(runc --root /run/containerd/runc/k8s.io list -q); do runc --root /run/containerd/runc/k8s.io delete -f "$id" || true; done
+  for id in $(runc --root /run/containerd/runc/k8s.io list -q); do runc --root /run/containerd/runc/k8s.io --log /dev/null delete -f "$id" || true; done
 }
