@@ -95,7 +95,7 @@ spec:
             httpGet: {path: /actuator/health/readiness, port: http}
             periodSeconds: 5
             timeoutSeconds: 5
-          # A process that hangs is killed after 45 s at most.
+          # A process that hangs is killed after about 45 s.
           livenessProbe:
             httpGet: {path: /live, port: probes}
             periodSeconds: 5

@@ -89,7 +89,7 @@ spec:
             httpGet: {path: /live, port: probes}
             periodSeconds: 2
             failureThreshold: 60
-          # A process that hangs is killed after 45 s at most.
+          # A process that hangs is killed after about 45 s.
           livenessProbe:
             httpGet: {path: /live, port: probes}
             periodSeconds: 5
