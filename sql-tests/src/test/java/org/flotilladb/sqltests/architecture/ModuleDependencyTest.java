@@ -241,7 +241,7 @@ class ModuleDependencyTest {
     void embeddedNodeDoesNotDependOnCommandLineLibraries() throws Exception {
         Set<String> added = new TreeSet<>(handedOnByAll("server").keySet());
         added.removeAll(handedOnByAll("driver").keySet());
-        assertEquals(Set.of("flotilla-driver", "rocksdbjni"), added);
+        assertEquals(Set.of("flotilla-driver", "netty-codec-http", "rocksdbjni"), added);
     }
 
     @Test
