@@ -56,8 +56,7 @@ final class OpenDatabases {
 
     static {
         // Netty would leave a listener in the JVM's flight recorder, and so keep the classes of an undeployed
-        // application. In the one
-        // jar, this property has another name, and does not reach the application's own Netty.
+        // application. In the one jar, this property has another name, and does not reach the application's own Netty.
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
     }
 
