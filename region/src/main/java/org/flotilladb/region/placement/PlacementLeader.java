@@ -131,13 +131,13 @@ final class PlacementLeader {
 
     /** Runs the periodic tasks. */
     void tick() {
-        long nowNs = clock.nanoTime();
-        if (leads) {
-            engine.awake(nowNs);
-            // In each tick, because the first statements of a new cluster need its version.
-            raiseVersion();
+        if (!leads) {
+            return;
         }
-        if (!leads || nowNs < nextPassNs) {
+        long nowNs = awakeNs();
+        // In each tick, because the first statements of a new cluster need its version.
+        raiseVersion();
+        if (nowNs < nextPassNs) {
             return;
         }
         nextPassNs = nowNs + (engine.isAnyWaitingToEnd(nowNs) ? HURRIED_PASS_NS : PASS_NS);
@@ -160,6 +160,13 @@ final class PlacementLeader {
         engine.pass(nowNs);
     }
 
+    /** The time for a decision. The engine learns it first, because a pause of this process is no silence of the Stores. */
+    private long awakeNs() {
+        long nowNs = clock.nanoTime();
+        engine.awake(nowNs);
+        return nowNs;
+    }
+
     private void raiseVersion() {
         if (joining.isEmpty()) {
             versions.look();
@@ -180,12 +187,11 @@ final class PlacementLeader {
     // ---- heartbeats ------------------------------------------------------------------------------------------------
 
     RegionHeartbeatResponse.Builder report(RegionHeartbeatRequest request) {
-        long nowNs = clock.nanoTime();
+        long nowNs = awakeNs();
         RegionHeartbeatResponse.Builder response = RegionHeartbeatResponse.newBuilder();
         // Without a lease, another leader may already have made other decisions.
         boolean decides = leaseHolds.getAsBoolean();
         for (RegionHeartbeat report : request.getRegionsList()) {
-            engine.awake(nowNs);
             RegionRequest instruction = engine.report(report, nowNs);
             if (instruction != null && decides) {
                 response.addInstructions(instruction);
@@ -201,7 +207,7 @@ final class PlacementLeader {
                     .setState(StoreState.STORE_REMOVED)
                     .build();
         }
-        long nowNs = clock.nanoTime();
+        long nowNs = awakeNs();
         String address = heartbeat.getAddress();
         if (processes.isCopy(known.getId(), heartbeat.getLife(), nowNs)) {
             LOG.warn(
@@ -219,7 +225,6 @@ final class PlacementLeader {
                     .build();
         }
         versions.report(known.getId(), heartbeat.getHighestVersion());
-        engine.awake(nowNs);
         engine.heartbeat(heartbeat, nowNs);
         if (heartbeat.getPhase() != StorePhase.PHASE_RUNNING) {
             nextPassNs = Math.min(nextPassNs, nowNs + HURRIED_PASS_NS);
@@ -441,7 +446,7 @@ final class PlacementLeader {
                     + " with --replace-lost");
         }
         String why = leaseHolds.getAsBoolean()
-                ? engine.rejectsLoss(record.getId(), clock.nanoTime())
+                ? engine.rejectsLoss(record.getId(), awakeNs())
                 : "the leader of the Placement Driver has no valid lease at the moment";
         return why == null ? null : PlacementErrors.notReady(why);
     }

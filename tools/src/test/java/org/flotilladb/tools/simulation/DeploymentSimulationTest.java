@@ -148,6 +148,17 @@ class DeploymentSimulationTest {
     }
 
     @Test
+    void instanceThatDiesInPauseOfAllIsRemoved() {
+        SimDeployment world = SimDeployment.of(1, true, SERVER, SERVER, SERVER, SERVER);
+        world.running().forEach(instance -> instance.pause(60_000));
+        world.running().get(3).kill();
+        world.run(120_000);
+
+        assertEquals(3, world.stores().size());
+        assertVoters(3, world);
+    }
+
+    @Test
     void instanceDoesNotLeaveItsGroupsToOneThatWasKilledAtTheSameTime() {
         killOneAndEndAnother();
         assertThrows(SimulationFailure.class, () -> killOneAndEndAnother("vote-handed-to-silent-store"));
