@@ -48,8 +48,22 @@ final class NodeProbes implements AutoCloseable {
         waitsFor = reason;
     }
 
+    /** A node must learn that it has joined also if no probe asks until another node has failed. */
     void startsEmpty() {
         isJoining = true;
+        checkUntilJoined();
+    }
+
+    private void checkUntilJoined() {
+        timer.schedule(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS), () -> {
+            if (isJoining) {
+                var unused = whyNotReady().thenRun(this::checkUntilJoined);
+            }
+        });
+    }
+
+    boolean isJoining() {
+        return isJoining;
     }
 
     /** @param cluster is called on the threads of the checks */

@@ -189,7 +189,7 @@ public final class ServerNode implements AutoCloseable {
             exposed = security.isExposed(address.getAddress());
             startsOver = options.ephemeral() && (lobby != null || !join.isEmpty() || given.size() > 1);
             clearIfRemoved(notice);
-            if (directory.storeId() == 0) {
+            if (directory.storeId() == 0 && (console != null || !options.http().isEmpty())) {
                 probes.startsEmpty();
             }
             LogStore logs = keep(
@@ -563,6 +563,10 @@ public final class ServerNode implements AutoCloseable {
     /** Whether another node may end now. Takes a few seconds at most. */
     boolean isReady() {
         return probes.isReady();
+    }
+
+    NodeProbes probes() {
+        return probes;
     }
 
     /** Transfers votes and leaders to other nodes before a stop. The node continues to serve. */

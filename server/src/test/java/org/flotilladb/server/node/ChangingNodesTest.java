@@ -199,10 +199,14 @@ class ChangingNodesTest {
         start(options.apply(0));
         await(() -> get(http.get(0), "/serving").equals("200 serving"));
         await(() -> get(http.get(0), "/ready").startsWith("503 not ready: "));
-        start(options.apply(3));
+        ServerNode fourth = start(options.apply(3));
         assertTrue(get(http.get(3), "/serving").startsWith("503 not serving: "));
 
-        start(options.apply(2));
+        ServerNode returned = start(options.apply(2));
+        // No probe asks the new node while the cluster is complete.
+        await(() -> !fourth.probes().isJoining());
+        returned.close();
+        await(() -> get(http.get(3), "/ready").startsWith("503 not ready: "));
         await(() -> get(http.get(3), "/serving").equals("200 serving"));
         assertEquals(List.of(), failures);
     }
