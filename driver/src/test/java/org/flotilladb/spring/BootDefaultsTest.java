@@ -4,10 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.driver.DatabaseAccess;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceProperties;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 
 /** The applications in packaging/bundle/src/test/spring-boot test the defaults that need a database. */
 class BootDefaultsTest {
@@ -35,6 +43,34 @@ class BootDefaultsTest {
     @Test
     void configuredDriverStays() {
         assertEquals("shop.LoggingDriver", driverOf("jdbc:flotilla:mem:x", "shop.LoggingDriver"));
+    }
+
+    @Test
+    void startCreatesOnlyTheLazyDataSourceOfANode() {
+        assertEquals(List.of("main"), createdAtStart("jdbc:flotilla:node:data"));
+        assertEquals(List.of(), createdAtStart("jdbc:postgresql://localhost/x"));
+    }
+
+    private static List<String> createdAtStart(String url) {
+        List<String> created = new ArrayList<>();
+        try (GenericApplicationContext context = new GenericApplicationContext()) {
+            context.getEnvironment()
+                    .getPropertySources()
+                    .addFirst(new MapPropertySource("test", Map.of("spring.datasource.url", url)));
+            for (String name : List.of("main", "archive")) {
+                Supplier<DataSource> source = () -> {
+                    created.add(name);
+                    return new FlotillaDataSource();
+                };
+                context.registerBean(name, DataSource.class, source, bean -> {
+                    bean.setLazyInit(true);
+                    bean.setPrimary(name.equals("main"));
+                });
+            }
+            new BootDefaults().initialize(context);
+            context.refresh();
+        }
+        return created;
     }
 
     @Test

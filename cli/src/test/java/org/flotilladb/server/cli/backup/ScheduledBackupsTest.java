@@ -99,6 +99,20 @@ class ScheduledBackupsTest {
             assertNull(connection.getWarnings());
             assertEquals("7", value(connection, "SELECT id FROM t"));
         }
+
+        // A node that starts with its application restores before the first request, which then waits for it.
+        FlotillaDataSource instance = new FlotillaDataSource(
+                url.replace("file:", "node:").replace("old", "node") + ";DATABASE=shop;LISTEN="
+                        + ReservedPorts.address(),
+                "",
+                "");
+        instances.add(instance);
+        while (!instance.isReady()) {
+            LockSupport.parkNanos(20_000_000L);
+        }
+        try (Connection connection = instance.getConnection()) {
+            assertEquals("7", value(connection, "SELECT id FROM t"));
+        }
     }
 
     @Test
