@@ -67,6 +67,27 @@ class GeneratedKeysTest {
     }
 
     @Test
+    void lockFollowsItsKeyThroughASplitBeforeTheHeartbeat() {
+        assertTrue(generate());
+        store.done(store.client().split(KEY));
+        store.run(1000);
+
+        assertFails(FailureKind.LOCK_TIMEOUT, store.client().begin(true).lock(KEY, 0));
+        store.done(insert.commit());
+        assertArrayEquals(MINE, store.done(store.client().begin(true).get(KEY)));
+    }
+
+    @Test
+    void commitSucceedsAlthoughNoHeartbeatHasArrived() {
+        assertTrue(generate());
+        store.losesRequest = request -> request.getLockKeys().getKeep();
+        store.run(20_000);
+        store.done(insert.commit());
+
+        assertArrayEquals(MINE, store.done(store.client().begin(true).get(KEY)));
+    }
+
+    @Test
     void existingKeyNeedsTheUsualRequest() {
         write(store.client(), KEY);
         assertFalse(generate());
