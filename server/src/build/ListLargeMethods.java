@@ -38,7 +38,7 @@ final class ListLargeMethods {
             "org/h2/(command/(query/(Query|Select)|dml/(Insert|Update|Delete|SetClauseList))|mvstore/tx/|result/LocalResult)[^/]*",
             "org/h2/(mvstore/MVMap|table/TableFilter|table/Table|index/IndexCursor)",
             "io/netty/channel/(nio/|socket/nio/)?(Abstract|ChannelOutboundBuffer|DefaultChannelPipeline|Nio)[^/]*",
-            "io/netty/(buffer/Adaptive|handler/codec/(ByteToMessage|MessageToByte|LengthFieldBased)|util/concurrent/DefaultPromise)[^/]*",
+            "io/netty/(buffer/Adaptive|handler/codec/(ByteToMessage|LengthFieldBased)|util/concurrent/DefaultPromise)[^/]*",
             "com/google/protobuf/(CodedInputStream.ArrayDecoder|CodedOutputStream.ArrayEncoder|SingleFieldBuilder|AbstractParser)",
             "java/util/(TreeMap|HashMap|LinkedHashMap|stream/AbstractPipeline)",
             "java/util/concurrent/(CompletableFuture|Concurrent(HashMap|SkipListMap|LinkedQueue)|ScheduledThreadPoolExecutor)[^/]*",

@@ -496,9 +496,6 @@ public final class RaftGroup {
             }
             machine.applied();
         }
-        for (Ready.ReadState read : done.readStates()) {
-            machine.readProven(read.index(), read.context());
-        }
         machine.leadershipChanged();
     }
 

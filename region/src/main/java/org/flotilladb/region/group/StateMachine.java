@@ -61,7 +61,4 @@ public interface StateMachine {
 
     /** Called in each round, and after a tick: the leadership may have changed. */
     void leadershipChanged();
-
-    /** Called when a read requested with {@code RawNode.readIndex} may be served after {@code index} was applied. */
-    void readProven(long index, byte[] context);
 }

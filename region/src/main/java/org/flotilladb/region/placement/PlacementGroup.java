@@ -360,9 +360,6 @@ public final class PlacementGroup implements StateMachine {
     }
 
     @Override
-    public void readProven(long index, byte[] context) {}
-
-    @Override
     public void leadershipChanged() {
         boolean leads = group.node().isLeader() && !removed;
         long term = group.node().term();

@@ -224,9 +224,6 @@ class RaftGroupTest {
 
         @Override
         public void leadershipChanged() {}
-
-        @Override
-        public void readProven(long index, byte[] context) {}
     }
 
     /** Opens a group with the log entries 1 to 20, truncated up to {@code truncated}. */

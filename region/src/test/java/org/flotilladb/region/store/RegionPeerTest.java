@@ -215,9 +215,6 @@ class RegionPeerTest {
 
         @Override
         public void leadershipChanged() {}
-
-        @Override
-        public void readProven(long index, byte[] proven) {}
     }
 
     /**

@@ -1,6 +1,5 @@
 package org.flotilladb.engine.internal.table;
 
-import java.util.ArrayList;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -16,7 +15,6 @@ import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.h2.SavepointPositions;
 import org.flotilladb.engine.internal.lob.LobStorage;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.h2.command.ddl.CreateTableData;
 import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
@@ -165,15 +163,8 @@ public abstract class MirrorContext implements SessionMirror {
             synchronized (this) {
                 known = anchor;
                 if (known == null) {
-                    CreateTableData data = new CreateTableData();
-                    data.schema = database.getMainSchema();
-                    data.tableName = "FLOTILLA_ANCHOR";
-                    data.id = -1;
-                    data.columns = new ArrayList<>();
-                    data.temporary = true;
-                    data.globalTemporary = true;
                     known = new TransactionEndHook(
-                            data, session -> state(session).transactionEnds(session));
+                            database.getMainSchema(), session -> state(session).transactionEnds(session));
                     anchor = known;
                 }
             }

@@ -97,9 +97,6 @@ final class EntryApplier implements StateMachine {
         return replica.isUnreachable(peerId);
     }
 
-    @Override
-    public void readProven(long index, byte[] context) {}
-
     /** An entry that commits a merge waits until the source's peer on this Store has applied its preparation. */
     @Override
     public boolean mayApply(Entry entry) {
