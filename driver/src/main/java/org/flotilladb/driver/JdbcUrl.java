@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.flotilladb.proto.tls.CertificateFiles;
+import org.slf4j.LoggerFactory;
 
 /**
  * A parsed URL, combined with the properties of a connection.
@@ -83,8 +84,17 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         }
         if (properties != null) {
             for (String key : properties.stringPropertyNames()) {
-                add(url, settings, key, properties.getProperty(key));
+                if (!add(url, settings, key, properties.getProperty(key))) {
+                    // Pools keep the properties of the driver that they had before.
+                    UrlSettings.firstWarning(key).ifPresent(LoggerFactory.getLogger(JdbcUrl.class)::warn);
+                }
             }
+        }
+        if (settings.containsKey(UrlSetting.DEFAULT_LOCK_TIMEOUT)) {
+            settings.putIfAbsent(UrlSetting.LOCK_TIMEOUT, settings.get(UrlSetting.DEFAULT_LOCK_TIMEOUT));
+        }
+        if ("TRUE".equals(settings.get(UrlSetting.FORBID_CREATION))) {
+            settings.put(UrlSetting.IFEXISTS, "TRUE");
         }
         UrlSettings.checkForm(settings, kind.form);
         if ("TRUE".equals(settings.get(UrlSetting.RESTORE_REQUIRED))
@@ -281,6 +291,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     private static void addAll(String url, Map<UrlSetting, String> settings, String text, String separator)
             throws SQLException {
         boolean afterPassword = false;
+        String unknown = null;
         for (String part : parts(text, separator)) {
             if (part.isBlank()) {
                 continue;
@@ -296,7 +307,13 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
             if (equals <= 0) {
                 throw malformed(url, "'" + part + "' is not KEY=VALUE");
             }
-            add(url, settings, part.substring(0, equals), part.substring(equals + 1));
+            String key = part.substring(0, equals);
+            if (!add(url, settings, key, part.substring(equals + 1)) && unknown == null) {
+                unknown = key;
+            }
+        }
+        if (unknown != null && !"TRUE".equals(settings.get(UrlSetting.IGNORE_UNKNOWN_SETTINGS))) {
+            throw UrlSettings.unknown(unknown);
         }
     }
 
@@ -312,8 +329,12 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
         return parts;
     }
 
-    private static void add(String url, Map<UrlSetting, String> settings, String key, String value)
+    /** Returns false if neither Flotilla nor H2 has the setting. */
+    private static boolean add(String url, Map<UrlSetting, String> settings, String key, String value)
             throws SQLException {
+        if (!UrlSettings.exists(key)) {
+            return ForeignSettings.skips(UrlSettings.normalKey(key), value);
+        }
         UrlSetting setting = UrlSettings.find(key);
         String checked = setting.checked(value);
         String before = settings.put(setting, checked);
@@ -323,6 +344,7 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
                     "the setting " + setting.key() + " is given twice"
                             + (setting == UrlSetting.PASSWORD ? "" : ", as " + before + " and as " + checked));
         }
+        return true;
     }
 
     private static SQLException malformed(String url, String why) {

@@ -20,6 +20,8 @@ public enum UrlSetting {
             "SQL that each new connection runs first. In a URL, `\\;` separates statements (`\\&` in the other"
                     + " form)"),
     IFEXISTS(Scope.DATABASE, Type.FLAG, "FALSE", "Do not create a missing database"),
+    FORBID_CREATION(Scope.PARSER, Type.FLAG, "FALSE", "The same as IFEXISTS"),
+    IGNORE_UNKNOWN_SETTINGS(Scope.PARSER, Type.FLAG, "FALSE", "An unknown setting in this URL is no error"),
     RESTORE_FROM(
             Scope.RESTORE,
             Type.TEXT,
@@ -186,8 +188,27 @@ public enum UrlSetting {
     ZERO_BASED_ENUMS(Scope.DATABASE, Type.FLAG, "FALSE", "Values of ENUM count from 0"),
     DEFAULT_ESCAPE(Scope.DATABASE, Type.TEXT, "\\", "The escape character of LIKE"),
     OPTIMIZE_REUSE_RESULTS(Scope.DATABASE, Type.FLAG, "TRUE", "Reuse the result of the same query on the same data"),
+    IGNORE_CATALOGS(Scope.DATABASE, Type.FLAG, "FALSE", "The catalog in a qualified name is not checked"),
+    DROP_RESTRICT(
+            Scope.DATABASE, Type.FLAG, "TRUE", "DROP without CASCADE fails if another object depends on this one"),
+    MAX_QUERY_TIMEOUT(Scope.DATABASE, Type.NUMBER, "0", "Upper limit and default of QUERY_TIMEOUT; 0: none"),
+    REFERENTIAL_INTEGRITY(
+            Scope.DATABASE, Type.FLAG, "TRUE", "This process checks foreign keys. Only for administrators"),
+    BUILTIN_ALIAS_OVERRIDE(
+            Scope.DATABASE, Type.FLAG, "FALSE", "An alias may replace a function of H2. Only for administrators"),
+    QUERY_STATISTICS(
+            Scope.DATABASE, Type.FLAG, "FALSE", "Fill `INFORMATION_SCHEMA.QUERY_STATISTICS`. Only for administrators"),
+    ALLOW_LITERALS(
+            Scope.DATABASE,
+            Type.TEXT,
+            "ALL",
+            "The literals that statements may contain. The database stores it. Only for administrators",
+            "ALL",
+            "NUMBERS",
+            "NONE"),
 
     LOCK_TIMEOUT(Scope.SESSION, Type.NUMBER, "2000", "Milliseconds that a statement waits for a lock"),
+    DEFAULT_LOCK_TIMEOUT(Scope.PARSER, Type.NUMBER, "2000", "LOCK_TIMEOUT, if the URL has none"),
     QUERY_TIMEOUT(Scope.SESSION, Type.NUMBER, "0", "Milliseconds after which a statement is cancelled; 0: never"),
     SCHEMA(Scope.SESSION, Type.TEXT, "PUBLIC", "The schema of names without one"),
     SCHEMA_SEARCH_PATH(Scope.SESSION, Type.TEXT, "", "Schemas that are searched for such names, in this order"),
@@ -217,12 +238,17 @@ public enum UrlSetting {
             "Milliseconds from which a statement is [logged](monitoring.md#slow-statements); -1: never"),
     SLOW_STATEMENT_VALUES(
             Scope.SESSION, Type.FLAG, "FALSE", "The log of slow statements shows their literals and parameters"),
+    CATALOG(Scope.SESSION, Type.TEXT, "", "The connection fails unless the catalog has this name"),
+    THROTTLE(Scope.SESSION, Type.NUMBER, "0", "Milliseconds that the session pauses after each 50 ms of work"),
+    TRUNCATE_LARGE_LENGTH(Scope.SESSION, Type.FLAG, "FALSE", "A data type that is too long gets the largest length"),
     VARIABLE_BINARY(Scope.SESSION, Type.FLAG, "FALSE", "BINARY means BINARY VARYING"),
     OLD_INFORMATION_SCHEMA(Scope.SESSION, Type.FLAG, "FALSE", "INFORMATION_SCHEMA as in H2 1.x");
 
     /** The component that a setting configures. */
     enum Scope {
         CONNECTION,
+        /** The parser of the URL applies these settings of H2. */
+        PARSER,
         /** Actions of a new connection. */
         BEGINNING,
         /** The time at which the database closes. */

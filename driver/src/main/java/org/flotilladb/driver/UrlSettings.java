@@ -3,17 +3,20 @@ package org.flotilladb.driver;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.driver.UrlSetting.Scope;
-import org.h2.command.dml.SetTypes;
-import org.h2.engine.DbSettings;
 
 /** Finds and validates settings, and describes all of them for JDBC and the documentation. */
 final class UrlSettings {
@@ -25,34 +28,30 @@ final class UrlSettings {
     private static final String PROPERTY_PREFIX = "flotilla.";
     private static final String ENVIRONMENT_PREFIX = "FLOTILLA_";
 
-    /** Settings of H2 that Flotilla does not support, with their replacements. */
-    private static final Map<String, String> REFUSED = new TreeMap<>(Map.ofEntries(
-            Map.entry(
-                    "AUTO_SERVER",
-                    "to share a database between processes, start ./flotilla server and use"
-                            + " jdbc:flotilla://host:port/NAME"),
-            Map.entry("CIPHER", "keep the directory on an encrypted file system"),
-            Map.entry("FILE_LOCK", "the data directory is always locked"),
-            Map.entry("CACHE_SIZE", "leave it out"),
-            Map.entry("DEFAULT_TABLE_ENGINE", "Flotilla has only one table engine"),
-            Map.entry("ACCESS_MODE_DATA", "leave it out"),
-            Map.entry("AUTO_RECONNECT", "connections to a cluster always reconnect automatically"),
-            Map.entry("WRITE_DELAY", "every commit is durable when it returns"),
-            Map.entry("LOCK_MODE", "Flotilla locks rows, and queries do not wait for locks"),
-            Map.entry("FORBID_CREATION", "use IFEXISTS=TRUE"),
-            Map.entry("NETWORK_TIMEOUT", "use OPERATION_TIMEOUT_MS, or Connection.setNetworkTimeout"),
-            Map.entry("DATABASE_EVENT_LISTENER", "Flotilla runs no Java code of users"),
-            Map.entry("JAVA_OBJECT_SERIALIZER", "Flotilla runs no Java code of users"),
-            Map.entry("AUTHENTICATOR", "the database stores users and passwords"),
-            Map.entry("RECOVER", "a Store recovers automatically when it is opened"),
-            Map.entry("MV_STORE", "leave it out"),
-            Map.entry("MULTI_THREADED", "leave it out"),
-            Map.entry("PAGE_SIZE", "leave it out")));
+    private static final int MAX_WARNINGS = 100;
+
+    /** The misspelled properties that were reported. A pool passes them for each connection. */
+    private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
+
+    private static final Map<String, UrlSetting> BY_KEY =
+            Stream.of(UrlSetting.values()).collect(Collectors.toMap(UrlSetting::key, setting -> setting));
 
     private UrlSettings() {}
 
     static SQLException error(String message) {
         return new SQLException(message, "08001", URL_FORMAT);
+    }
+
+    static SQLException unsupported(String message) {
+        return new SQLException(message, "08001", UNSUPPORTED_SETTING);
+    }
+
+    static String normalKey(String key) {
+        return key.trim().toUpperCase(Locale.ROOT);
+    }
+
+    static boolean exists(String key) {
+        return BY_KEY.containsKey(normalKey(key));
     }
 
     /**
@@ -61,41 +60,34 @@ final class UrlSettings {
      * @throws SQLException with an alternative, if there is no such setting
      */
     static UrlSetting find(String key) throws SQLException {
-        String upper = key.trim().toUpperCase(Locale.ROOT);
-        String instead = upper.startsWith("TRACE_") ? "use slf4j" : REFUSED.get(upper);
-        if (instead != null) {
-            throw unsupported(upper, instead);
+        if (!exists(key)) {
+            throw unknown(key);
         }
-        UrlSetting nearest = null;
-        int least = Integer.MAX_VALUE;
-        for (UrlSetting setting : UrlSetting.values()) {
-            int distance = distance(upper, setting.key());
-            if (distance < least) {
-                least = distance;
-                nearest = setting;
-            }
-        }
-        if (least == 0) {
-            return nearest;
-        }
-        if (SetTypes.getType(upper) >= 0 || DbSettings.DEFAULT.getSettings().containsKey(upper)) {
-            throw unsupported(upper, "leave it out");
-        }
-        // Suggest the nearest key only if less than half of the characters differ.
-        String help = least <= Math.max(1, upper.length() / 2)
-                ? "did you mean " + nearest.key() + "?"
-                : "there are "
-                        + Stream.of(UrlSetting.values())
-                                .map(UrlSetting::key)
-                                .sorted()
-                                .collect(Collectors.joining(", "))
-                        + ".";
-        throw new SQLException("There is no setting " + upper + "; " + help, "08001", UNSUPPORTED_SETTING);
+        return BY_KEY.get(normalKey(key));
     }
 
-    private static SQLException unsupported(String key, String instead) {
-        return new SQLException(
-                "The setting " + key + " of H2 is not supported: " + instead + ".", "08001", UNSUPPORTED_SETTING);
+    static SQLException unknown(String key) {
+        String upper = normalKey(key);
+        // Suggest a key only if less than half of the characters differ.
+        String help = nearest(upper, upper.length() / 2)
+                .map(nearest -> "did you mean " + nearest + "?")
+                .orElseGet(() -> "there are " + String.join(", ", new TreeSet<>(BY_KEY.keySet())) + ".");
+        return unsupported("There is no setting " + upper + "; " + help);
+    }
+
+    /** Returns a warning for an unknown property that is probably meant for Flotilla, once for each name. */
+    static Optional<String> firstWarning(String property) {
+        // The properties of other drivers, such as useSSL and loginTimeout, are not this close.
+        return nearest(normalKey(property), property.length() / 5)
+                .filter(nearest -> REPORTED.size() < MAX_WARNINGS && REPORTED.add(property))
+                .map(nearest -> "Ignoring the connection property " + property + ": did you mean " + nearest + "?");
+    }
+
+    private static Optional<String> nearest(String key, int maxDistance) {
+        return Stream.of(UrlSetting.values())
+                .map(UrlSetting::key)
+                .min(Comparator.comparingInt(known -> distance(key, known)))
+                .filter(known -> distance(key, known) <= Math.max(1, maxDistance));
     }
 
     /** Checks that this form of URL supports each setting. */

@@ -214,8 +214,6 @@ class JdbcUrlTest {
         SQLException e =
                 assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x;LOCK_TIMEOUT=8", properties));
         assertTrue(e.getMessage().contains("LOCK_TIMEOUT is given twice"), e.getMessage());
-        properties.setProperty("colour", "blue");
-        assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x", properties));
     }
 
     @Test

@@ -6,15 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverPropertyInfo;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -22,6 +26,8 @@ import java.util.stream.Collectors;
 import org.flotilladb.Driver;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.region.client.common.ClientSettings;
+import org.h2.engine.ConnectionInfo;
+import org.h2.engine.DbSettings;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -132,22 +138,61 @@ class UrlSettingsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"AUTO_SERVER=TRUE", "auto_server=1", "CIPHER=AES", "ACCESS_MODE_DATA=r", "CLUSTER='a,b'"})
+    void unsafeH2SettingReportsAlternative(String setting) {
+        SQLException e = assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x;" + setting, null));
+        String key = setting.substring(0, setting.indexOf('=')).toUpperCase(Locale.ROOT);
+        assertTrue(e.getMessage().startsWith("The setting " + key + " of H2 is not supported: "), e.getMessage());
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
-                "AUTO_SERVER",
-                "auto_server",
-                "CIPHER",
-                "TRACE_LEVEL_FILE",
-                "TRACE_MAX_FILE_SIZE",
-                "LOB_TIMEOUT",
-                "CLUSTER",
-                "DEFAULT_TABLE_TYPE"
+                "AUTO_SERVER=false",
+                "ACCESS_MODE_DATA=rw",
+                "trace_level_file=0",
+                "CLUSTER=''",
+                "WHATEVER=1;IGNORE_UNKNOWN_SETTINGS=TRUE"
             })
-    void unsupportedH2SettingReportsAlternative(String key) {
-        SQLException e = assertThrows(SQLException.class, () -> UrlSettings.find(key));
-        assertTrue(
-                e.getMessage().startsWith("The setting " + key.toUpperCase(Locale.ROOT) + " of H2 is not supported: "),
-                e.getMessage());
+    void harmlessH2SettingIsSkipped(String setting) throws SQLException {
+        assertEquals("x", JdbcUrl.parse("jdbc:flotilla:mem:x;" + setting, null).name());
+    }
+
+    @Test
+    void eachSettingOfH2IsInOneGroupAndInTheReference() throws Exception {
+        Field known = ConnectionInfo.class.getDeclaredField("KNOWN_SETTINGS");
+        known.setAccessible(true);
+        Set<Object> keys = new HashSet<>((Set<?>) known.get(null));
+        keys.addAll(DbSettings.DEFAULT.getSettings().keySet());
+        keys.remove("@");
+        String reference = Files.readString(Path.of(System.getProperty("flotilla.root"), "docs/reference.md"));
+        for (Object each : keys) {
+            String key = (String) each;
+            List<Boolean> groups = List.of(
+                    UrlSettings.exists(key),
+                    ForeignSettings.IGNORED.contains(key),
+                    ForeignSettings.REFUSED.containsKey(key));
+            assertEquals(1, Collections.frequency(groups, true), key);
+            assertTrue(reference.contains("`" + key + "`"), key);
+        }
+    }
+
+    @Test
+    void propertiesOfOtherDriversAreIgnoredAndMisspelledOnesReportedOnce() throws SQLException {
+        Properties properties = new Properties();
+        for (String key :
+                List.of("cachePrepStmts", "ApplicationName", "useSSL", "ssl", "loginTimeout", "socketTimeout", "url")) {
+            assertEquals(Optional.empty(), UrlSettings.firstWarning(key));
+            properties.setProperty(key, "true");
+        }
+        assertEquals(Map.of(), JdbcUrl.parse("jdbc:flotilla:mem:x", properties).settings());
+        assertEquals(
+                Optional.of("Ignoring the connection property lockTimeout: did you mean LOCK_TIMEOUT?"),
+                UrlSettings.firstWarning("lockTimeout"));
+        assertEquals(Optional.empty(), UrlSettings.firstWarning("lockTimeout"));
+
+        properties.setProperty("cipher", "AES");
+        assertThrows(SQLException.class, () -> JdbcUrl.parse("jdbc:flotilla:mem:x", properties));
     }
 
     @ParameterizedTest
@@ -168,12 +213,6 @@ class UrlSettingsTest {
     @ValueSource(strings = {"", "Europe/Rome", "+02:00", "UTC", "UTC+2", "CET"})
     void timeZonesOfH2AreValid(String zone) throws SQLException {
         assertEquals(zone, UrlSetting.TIME_ZONE.checked(zone));
-    }
-
-    @Test
-    void autoServerIsRejectedWithAlternative() {
-        SQLException e = assertThrows(SQLException.class, () -> UrlSettings.find("AUTO_SERVER"));
-        assertTrue(e.getMessage().contains("./flotilla server"), e.getMessage());
     }
 
     /** Returns the lines of the table of settings in docs/reference.md. */

@@ -41,6 +41,8 @@ record JobStatement(
             "DATABASE_TO_LOWER",
             "CASE_INSENSITIVE_IDENTIFIERS",
             "DEFAULT_ESCAPE",
+            "DROP_RESTRICT",
+            "IGNORE_CATALOGS",
             "ZERO_BASED_ENUMS");
 
     static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {

@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.mirror;
 
+import java.util.List;
 import java.util.Map;
 import org.h2.engine.Database;
 import org.h2.engine.Setting;
@@ -37,6 +38,11 @@ final class OpenSettings {
             case "DEFAULT_NULL_ORDERING" -> database.getDefaultNullOrdering().name();
             case "IGNORECASE" -> String.valueOf(database.getIgnoreCase());
             case "OPTIMIZE_REUSE_RESULTS" -> String.valueOf(database.getOptimizeReuseResults());
+            case "IGNORE_CATALOGS" -> String.valueOf(database.getIgnoreCatalogs());
+            case "REFERENTIAL_INTEGRITY" -> String.valueOf(database.getReferentialIntegrity());
+            case "BUILTIN_ALIAS_OVERRIDE" -> String.valueOf(database.isAllowBuiltinAliasOverride());
+            case "QUERY_STATISTICS" -> String.valueOf(database.getQueryStatistics());
+            case "ALLOW_LITERALS" -> List.of("NONE", "NUMBERS", "ALL").get(database.getAllowLiterals());
             case "COLLATION" -> {
                 Setting stored = database.findSetting(key);
                 yield stored == null ? "OFF" : stored.getStringValue();
