@@ -492,4 +492,10 @@ class FlotillaStatement implements Statement {
     public boolean isSimpleIdentifier(String a) throws SQLException {
         return h2().isSimpleIdentifier(a);
     }
+
+    /** Shows the statement and its parameters as H2 does. Logging libraries and debuggers rely on it. */
+    @Override
+    public String toString() {
+        return delegate == null ? super.toString() : delegate.toString();
+    }
 }

@@ -18,6 +18,7 @@ import org.h2.command.CommandInterface;
 import org.h2.expression.ParameterInterface;
 import org.h2.expression.ParameterRemote;
 import org.h2.message.DbException;
+import org.h2.message.Trace;
 import org.h2.result.BatchResult;
 import org.h2.result.ResultInterface;
 import org.h2.result.ResultWithGeneratedKeys;
@@ -222,6 +223,6 @@ final class RemoteCommand implements CommandInterface {
 
     @Override
     public String toString() {
-        return sql;
+        return parameters == null ? sql : sql + Trace.formatParams(parameters);
     }
 }

@@ -29,8 +29,10 @@ import org.flotilladb.region.store.recovery.RegionCopy;
  * ServiceLoader}. Safe for use by many threads.
  */
 public final class EmbeddedNodes implements EmbeddedNodeProvider {
-    /** The memory of all Stores of a database. */
-    private static final DataMemory DATA_MEMORY = new DataMemory(192L << 20, 128L << 20);
+    /** The memory of all Stores of a directory. */
+    private static final long CACHE_BYTES = 192L << 20;
+
+    private static final long WRITE_BUFFER_BYTES = 128L << 20;
 
     /**
      * Short, because no client can lose its connection: all clients are in this process, and garbage collection keeps
@@ -69,6 +71,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     @Override
     public KeySpace openFile(Path path, int nodes, long regionSplitBytes, boolean mustExist) throws SQLException {
+        requireRocksDb();
         if (mustExist && !StoreDirectories.hold(path)) {
             throw new SQLException(
                     "There is no database in " + path + ", and IFEXISTS=TRUE does not create one: check the path.",
@@ -86,7 +89,20 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     @Override
     public EmbeddedNode startNode(NodeConfig config) throws SQLException {
+        requireRocksDb();
         return ApplicationNode.start(config);
+    }
+
+    /** An application that uses only mem: may exclude the large jar. */
+    private static void requireRocksDb() throws SQLException {
+        try {
+            Class.forName("org.rocksdb.RocksDB", false, EmbeddedNodes.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw new SQLException(
+                    "A database in a directory needs RocksDB: add org.rocksdb:rocksdbjni to the application.",
+                    "08001",
+                    e);
+        }
     }
 
     private static KeySpace openStores(Path path, List<Path> directories, long regionSplitBytes) {
@@ -116,7 +132,8 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
             LogStore logs = database.keep(new RocksLogStore(directory.logPath()));
             KvStore data = database.keep(DatabaseRepair.open(
                     directory.dataPath(),
-                    DATA_MEMORY.share(settings.nodeAddresses().size()),
+                    new DataMemory(CACHE_BYTES, WRITE_BUFFER_BYTES)
+                            .share(settings.nodeAddresses().size()),
                     directory::usableBytes,
                     RegionCopy::copy));
             database.add(

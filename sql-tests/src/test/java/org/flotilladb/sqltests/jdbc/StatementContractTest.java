@@ -448,4 +448,17 @@ class StatementContractTest {
         }
         return keys;
     }
+
+    @Test
+    void preparedStatementShowsItsTextAndParameters() throws SQLException {
+        String sql = "INSERT INTO t (id, v) VALUES (?, ?)";
+        try (PreparedStatement insert = connection.prepareStatement(sql)) {
+            assertTrue(insert.toString().endsWith(": " + sql), insert::toString);
+            insert.setInt(1, 7);
+            insert.setString(2, "it's");
+            statement.execute("CREATE TABLE other (id INT)");
+            insert.executeUpdate();
+            assertTrue(insert.toString().endsWith(sql + " {1: 7, 2: 'it''s'}"), insert::toString);
+        }
+    }
 }
