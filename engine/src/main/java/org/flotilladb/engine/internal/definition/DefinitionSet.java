@@ -4,11 +4,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.flotilladb.engine.internal.definition.Definition.Name;
 import org.h2.engine.DbObject;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class DefinitionSet {
     private final Map<Integer, Definition> byId = new TreeMap<>();
     private final Map<Name, List<Definition>> byFoldedName = new HashMap<>();
+
+    /** The ids of the definitions that mention a folded name. Null until a change needs it, because it costs a parse of each text. */
+    private @Nullable Map<Name, Set<Integer>> byMention;
 
     /** Returns the definitions in the order of their ids. */
     public Collection<Definition> all() {
@@ -37,6 +43,25 @@ public final class DefinitionSet {
                     .computeIfAbsent(name.folded(), key -> new ArrayList<>(1))
                     .add(definition);
         }
+        if (byMention != null) {
+            addMentions(byMention, definition);
+        }
+    }
+
+    private static void addMentions(Map<Name, Set<Integer>> index, Definition definition) {
+        definition
+                .mentions()
+                .forEach(name ->
+                        index.computeIfAbsent(name, key -> new HashSet<>(2)).add(definition.id()));
+    }
+
+    private Map<Name, Set<Integer>> byMention() {
+        if (byMention == null) {
+            Map<Name, Set<Integer>> index = new HashMap<>();
+            all().forEach(each -> addMentions(index, each));
+            byMention = index;
+        }
+        return byMention;
     }
 
     void remove(int id) {
@@ -45,6 +70,11 @@ public final class DefinitionSet {
         if (name != null) {
             byFoldedName.computeIfPresent(
                     name.folded(), (key, same) -> same.remove(removed) && same.isEmpty() ? null : same);
+        }
+        if (removed != null && byMention != null) {
+            for (Name mentioned : removed.mentions()) {
+                byMention.computeIfPresent(mentioned, (key, ids) -> ids.remove(id) && ids.isEmpty() ? null : ids);
+            }
         }
     }
 
@@ -79,18 +109,15 @@ public final class DefinitionSet {
     Set<Definition> dependents(Collection<Definition> definitions) {
         Set<Definition> found = new LinkedHashSet<>();
         for (Collection<Definition> used = definitions; !used.isEmpty(); ) {
-            Set<Name> names = new LinkedHashSet<>();
-            used.stream().map(Definition::name).forEach(name -> {
-                if (name != null) {
-                    names.add(name.folded());
-                }
-            });
+            Set<Integer> ids = new TreeSet<>();
+            for (Definition each : used) {
+                Name name = each.name();
+                ids.addAll(name == null ? Set.of() : byMention().getOrDefault(name.folded(), Set.of()));
+            }
             List<Definition> views = new ArrayList<>();
-            for (Definition each : all()) {
-                if (each.mentions().stream().anyMatch(names::contains)
-                        && found.add(each)
-                        && each.type() == DbObject.TABLE_OR_VIEW
-                        && each.isForced()) {
+            for (int id : ids) {
+                Definition each = Objects.requireNonNull(byId.get(id));
+                if (found.add(each) && each.type() == DbObject.TABLE_OR_VIEW && each.isForced()) {
                     views.add(each);
                 }
             }
