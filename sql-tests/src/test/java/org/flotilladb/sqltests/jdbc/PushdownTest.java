@@ -130,6 +130,7 @@ class PushdownTest {
         database.assertSame(like, first, "SELECT s FROM big ORDER BY g LIMIT 1");
         assertPlanHas(database.flotilla, like, "(filtered at the Stores)", "scanCount: 11 ");
         assertPlanHas(database.flotilla, first, "(sorted at the Stores)");
+        assertPlanHas(database.flotilla, "SELECT id FROM big WHERE UPPER(s) = 'X'", "(columns chosen at the Stores)");
     }
 
     @Test

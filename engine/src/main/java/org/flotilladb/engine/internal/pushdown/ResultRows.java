@@ -3,6 +3,7 @@ package org.flotilladb.engine.internal.pushdown;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.keyspace.KeyCursor;
@@ -22,13 +23,25 @@ final class ResultRows {
     private final SessionLocal session;
     private final ResultCursor results;
     private final Function<byte[], KeyCursor> scanFrom;
+    private final Consumer<Boolean> onEvaluation;
     private Iterator<ResultRow> pending = Collections.emptyIterator();
     private long magnitude;
     /** Replaces {@link #results} when partial sums might change the result of the query. */
     private KeyCursor plainRows;
 
-    /** @param scanFrom opens a scan without a program, from a key to the end of the range */
-    ResultRows(SessionLocal session, ResultCursor results, Function<byte[], KeyCursor> scanFrom) {
+    private boolean hasResults;
+    private boolean hasPlainRows;
+
+    /**
+     * @param scanFrom opens a scan without a program, from a key to the end of the range
+     * @param onEvaluation learns that the program has run, and whether other rows have come without it. A Store may decline to run it
+     */
+    ResultRows(
+            SessionLocal session,
+            ResultCursor results,
+            Function<byte[], KeyCursor> scanFrom,
+            Consumer<Boolean> onEvaluation) {
+        this.onEvaluation = onEvaluation;
         this.session = session;
         this.results = results;
         this.scanFrom = scanFrom;
@@ -41,6 +54,7 @@ final class ResultRows {
                 return null;
             }
             if (results.result() == null) {
+                notePlainRows();
                 addMagnitude(MAX_MAGNITUDE_OF_ROW);
                 return new ResultRow(results.key(), results.value(), List.of());
             }
@@ -56,10 +70,20 @@ final class ResultRows {
     private void take(ProgramResult result) {
         addMagnitude(result.magnitude() + result.rows().size() * MAX_MAGNITUDE_OF_ROW);
         if (result.magnitude() > 0 && !isExact()) {
+            notePlainRows();
             plainRows = scanFrom.apply(result.rows().get(0).key());
         } else {
+            hasResults = true;
+            onEvaluation.accept(hasPlainRows);
             pending = result.rows().iterator();
         }
+    }
+
+    private void notePlainRows() {
+        if (hasResults && !hasPlainRows) {
+            onEvaluation.accept(true);
+        }
+        hasPlainRows = true;
     }
 
     private void addMagnitude(long more) {

@@ -106,7 +106,7 @@ public final class ScanPushdown {
         ScanProgram program = new QueryCompiler(session, search.filter()).filtered(search.topCount());
         ResultCursor results =
                 program == null ? null : atStores(program, program.order() == null ? search.keyCount() : ALL_ROWS);
-        return results == null ? null : new QueryFeed(session, rowsOf(results)::next, null);
+        return results == null ? null : new QueryFeed(session, rowsOf(results, stepOf(program))::next, null);
     }
 
     /**
@@ -122,7 +122,7 @@ public final class ScanPushdown {
             return false;
         }
         Shortcut.PREFIX_LOOKUPS.count();
-        ResultRows rows = rowsOf(transaction.evaluate(start, end, program, ALL_ROWS));
+        ResultRows rows = rowsOf(transaction.evaluate(start, end, program, ALL_ROWS), null);
         for (ResultRow row = rows.next(); row != null; row = rows.next()) {
             // Each request counts anew, and a Store may also answer with all keys.
             Map.Entry<byte[], List<byte[]>> prefix = found.floorEntry(row.key());
@@ -148,11 +148,10 @@ public final class ScanPushdown {
     private ResultRows run(ScanProgram program) {
         ResultCursor results = transaction.canEvaluate(start, end) ? atStores(program, ALL_ROWS) : null;
         if (results == null) {
-            ReadExplanations.notePushdown(table, "aggregated during the scan");
             Shortcut.GROUPS_IN_SCAN.count();
-            results = new LocalEvaluation(program, scanFrom(start));
+            return rowsOf(new LocalEvaluation(program, scanFrom(start)), "aggregated during the scan");
         }
-        return rowsOf(results);
+        return rowsOf(results, stepOf(program));
     }
 
     /** Returns null if the Stores would reject the program because of its format or the size of its constants. */
@@ -167,22 +166,31 @@ public final class ScanPushdown {
             return null;
         }
         if (program.isGrouped()) {
-            noteAtStores(Shortcut.GROUPS_AT_STORES, "aggregated");
+            Shortcut.GROUPS_AT_STORES.count();
         } else if (program.order() != null) {
-            noteAtStores(Shortcut.ORDER_AT_STORES, "sorted");
+            Shortcut.ORDER_AT_STORES.count();
         } else {
-            noteAtStores(Shortcut.FILTER_AT_STORES, "filtered");
+            Shortcut.FILTER_AT_STORES.count();
         }
         return transaction.evaluate(start, end, encoded, limitHint);
     }
 
-    private void noteAtStores(Shortcut shortcut, String step) {
-        shortcut.count();
-        ReadExplanations.notePushdown(table, step + " at the Stores");
+    private static String stepOf(ScanProgram program) {
+        if (program.isGrouped()) {
+            return "aggregated at the Stores";
+        } else if (program.order() != null) {
+            return "sorted at the Stores";
+        }
+        return program.filter() == ScanProgram.ALL_ROWS ? "columns chosen at the Stores" : "filtered at the Stores";
     }
 
-    private ResultRows rowsOf(ResultCursor results) {
-        return new ResultRows(session, results, this::scanFrom);
+    /** @param step what EXPLAIN ANALYZE says if the program runs, or null */
+    private ResultRows rowsOf(ResultCursor results, String step) {
+        return new ResultRows(session, results, this::scanFrom, isPartial -> {
+            if (step != null) {
+                ReadExplanations.notePushdown(table, isPartial ? "partly " + step : step);
+            }
+        });
     }
 
     private KeyCursor scanFrom(byte[] key) {
