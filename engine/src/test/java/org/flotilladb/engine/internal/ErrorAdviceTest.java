@@ -25,7 +25,8 @@ class ErrorAdviceTest {
         run(
                 session,
                 "CREATE TABLE BOATS(ID INT PRIMARY KEY, NAME VARCHAR(20), N NUMERIC(5,2) CHECK (N > 0))",
-                "INSERT INTO BOATS VALUES (1, 'Zoë', 1)");
+                "INSERT INTO BOATS VALUES (1, 'Zoë', 1)",
+                "CREATE TABLE SEEN(\"YEAR\" INT, \"MASS_(G)\" INT, \"ORDER\" INT, \"CM/S\" INT, KIND INT)");
     }
 
     @AfterEach
@@ -46,6 +47,13 @@ class ErrorAdviceTest {
                 "SELECT ID FROM BOATS WHERE NAME = \"Zoë\" | single quotes enclose text: 'Zoë'",
                 "CREATE TABLE order(ID INT)                | ORDER is a reserved word: write it in double quotes (\"ORDER\")",
                 "CREATE TABLE X(key INT)                   | by the setting NON_KEYWORDS=KEY",
+                "SELECT year, kind FROM SEEN               | in double quotes: \"YEAR\"",
+                "SELECT \"year\" FROM SEEN                 | in double quotes: \"YEAR\"",
+                "SELECT * FROM SEEN WHERE year > 1         | in double quotes: \"YEAR\"",
+                "SELECT order FROM SEEN                    | \"ORDER\"",
+                "SELECT mass_(g) FROM SEEN                 | in double quotes: \"MASS_(G)\"",
+                "SELECT cm/s FROM SEEN                     | in double quotes: \"CM/S\"",
+                "SELECT \"kind\" FROM SEEN                 | (did you mean KIND?)",
                 "INSERT INTO BOATS VALUES (1, 'x', 1)      | 'Zoë'",
                 "INSERT INTO BOATS VALUES (2, 'x', -1)     | N > 0",
             })

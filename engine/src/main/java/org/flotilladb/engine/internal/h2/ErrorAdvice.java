@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -57,7 +58,11 @@ public final class ErrorAdvice {
         String better = readable(message);
         switch (e.getErrorCode()) {
             case ErrorCode.SYNTAX_ERROR_1, ErrorCode.SYNTAX_ERROR_2 ->
-                better = shortened(better) + syntax(better, session);
+                better = shortened(better) + syntax(better, h2.getSQL(), session);
+            case ErrorCode.FUNCTION_NOT_FOUND_1 -> {
+                String start = parameter(better) + "(";
+                better += quotes(h2.getSQL(), session, name -> name.regionMatches(true, 0, start, 0, start.length()));
+            }
             case ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1 -> better += suggestion(parameter(better), tables(session));
             case ErrorCode.COLUMN_NOT_FOUND_1 -> better += column(parameter(better), h2.getSQL(), session);
             case ErrorCode.CHECK_CONSTRAINT_VIOLATED_1 -> better = withCondition(better, session);
@@ -111,20 +116,50 @@ public final class ErrorAdvice {
                 + message.substring(end);
     }
 
-    private static String syntax(String message, SessionLocal session) {
+    private static String syntax(String message, String sql, SessionLocal session) {
         Matcher at = WORD_AT_MARK.matcher(message);
-        if (!at.find()) {
-            return "";
-        }
-        String word = at.group(1);
+        String word = at.find() ? at.group(1) : "";
         if (message.endsWith("expected \"identifier\"") && ParserUtil.isKeyword(word, true)) {
             String name = word.toUpperCase(Locale.ROOT);
             return "; " + name + " is a reserved word: write it in double quotes (\"" + asStored(word, session)
                     + "\"), or allow it as a name by the setting NON_KEYWORDS=" + name;
         }
+        String advice = quotes(sql, session, name -> touchesMark(message, name));
+        if (!advice.isEmpty() || word.isEmpty()) {
+            return advice;
+        }
         Matcher before = WORD_BEFORE_MARK.matcher(message);
         String suggestion = suggestion(word, WORDS);
         return !suggestion.isEmpty() || !before.find() ? suggestion : suggestion(before.group(1), WORDS);
+    }
+
+    /** Whether the name stands around the place of a syntax error, or ends just before it. */
+    private static boolean touchesMark(String message, String name) {
+        int mark = message.indexOf(MARK);
+        if (mark < 0) {
+            return false;
+        }
+        String text = message.substring(0, mark) + message.substring(mark + MARK.length());
+        for (int start = Math.max(1, mark - name.length() - 1); start <= mark; start++) {
+            if (text.regionMatches(true, start, name, 0, name.length())
+                    && text.charAt(start - 1) != '"'
+                    && !Character.isJavaIdentifierPart(text.charAt(start - 1))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Shows how to write a column that needs quotes, such as an imported YEAR, if the statement seems to mean it. */
+    private static String quotes(String sql, SessionLocal session, Predicate<String> isMeant) {
+        var settings = session.getDatabase().getSettings();
+        return columns(sql, session).stream()
+                .filter(name ->
+                        !ParserUtil.isSimpleIdentifier(name, settings.databaseToUpper, settings.databaseToLower))
+                .filter(isMeant)
+                .findFirst()
+                .map(name -> "; write the name of the column in double quotes: \"" + name.replace("\"", "\"\"") + '"')
+                .orElse("");
     }
 
     /** Returns an unquoted name in the form in which H2 stores it. */
@@ -141,9 +176,30 @@ public final class ErrorAdvice {
     }
 
     private static String column(String name, String sql, SessionLocal session) {
+        String own = name.substring(name.lastIndexOf('.') + 1);
+        String advice = quotes(
+                sql,
+                session,
+                // H2 reads CM/S as a division, and misses CM.
+                known -> known.equalsIgnoreCase(own)
+                        || (sql != null && known.startsWith(own) && SqlText.contains(sql, known)));
+        List<String> columns = columns(sql, session);
+        if (!advice.isEmpty()) {
+            return advice;
+        }
+        for (String column : columns) {
+            if (column.equalsIgnoreCase(own) && !column.equals(own)) {
+                return " (did you mean " + column + "?)";
+            }
+        }
         if (sql != null && sql.contains('"' + name + '"')) {
             return "; double quotes enclose names, and single quotes enclose text: '" + name + "'";
         }
+        return suggestion(own, columns);
+    }
+
+    /** The columns of the tables that the statement may name. */
+    private static List<String> columns(String sql, SessionLocal session) {
         List<String> columns = new ArrayList<>();
         for (Table table : visibleTables(session)) {
             if (sql != null && SqlText.contains(sql, table.getName())) {
@@ -152,7 +208,7 @@ public final class ErrorAdvice {
                 }
             }
         }
-        return suggestion(name.substring(name.lastIndexOf('.') + 1), columns);
+        return columns;
     }
 
     private static List<String> tables(SessionLocal session) {
