@@ -121,7 +121,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
         }
         TestCluster opened = copies.take();
         current = opened;
-        try (Connection connection = opened.dataSource().getConnection();
+        try (Connection connection = opened.connect();
                 Statement statement = connection.createStatement()) {
             for (Map.Entry<SequenceName, Position> sequence :
                     sequences(statement).entrySet()) {
@@ -141,7 +141,7 @@ final class ContextDatabases extends DelegatingDataSource implements AutoCloseab
         current = null;
         if (ended != null) {
             ended.mend();
-            try (Connection connection = ended.dataSource().getConnection();
+            try (Connection connection = ended.connect();
                     Statement statement = connection.createStatement()) {
                 sequences(statement).forEach((name, position) -> nextValues.merge(name, position, Position::further));
             } finally {

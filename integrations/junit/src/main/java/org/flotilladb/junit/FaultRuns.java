@@ -49,7 +49,7 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
     }
 
     private static Stream<TestTemplateInvocationContext> withFaults(FaultAtEachCommit mode, int commit) {
-        return Stream.of(mode.faults()).map(fault -> new FaultyRun(commit, fault));
+        return Stream.of(mode.faults()).map(fault -> new FaultyRun(commit, fault, mode.commit() > 0));
     }
 
     private interface TestRun extends TestTemplateInvocationContext, InvocationInterceptor {
@@ -89,7 +89,8 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
         }
     }
 
-    private record FaultyRun(int commit, CommitFault fault) implements TestRun {
+    /** @param isRequested false if the commit was counted in another run, which may have had more of them */
+    private record FaultyRun(int commit, CommitFault fault, boolean isRequested) implements TestRun {
         @Override
         public String getDisplayName(int index) {
             return fault + " at commit " + commit;
@@ -107,8 +108,11 @@ final class FaultRuns implements TestTemplateInvocationContextProvider {
             } finally {
                 isUnused = cluster.commits().clear();
             }
-            Assumptions.assumeFalse(
-                    isUnused, () -> "This run had fewer than " + commit + " commits, so nothing has failed.");
+            String fewer = "This run had fewer than " + commit + " commits, so nothing has failed.";
+            if (isUnused && isRequested) {
+                throw new AssertionError(fewer);
+            }
+            Assumptions.assumeFalse(isUnused, fewer);
         }
 
         @Override

@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.flotilladb.server.node.testing.DisposableDatabase.Template;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /** Gives the parameters of a {@link FlotillaTest} their values. It opens the database of a test when the first one needs it. */
-final class FlotillaExtension implements ParameterResolver, InvocationInterceptor {
+final class FlotillaExtension implements ParameterResolver, BeforeTestExecutionCallback, InvocationInterceptor {
     /** Set during a test of Spring, whose context needs the database before the callbacks of JUnit may run. */
     static final ThreadLocal<TestCluster> OF_SPRING = new ThreadLocal<>();
 
@@ -30,6 +32,7 @@ final class FlotillaExtension implements ParameterResolver, InvocationIntercepto
     static final ThreadLocal<String> BEFORE_ALL = new ThreadLocal<>();
 
     private static final Namespace NAMESPACE = Namespace.create(FlotillaExtension.class);
+    private static final String WITH_FAULTS = "the cluster that the test may break";
     private static final Set<Class<?>> TYPES = Set.of(DataSource.class, Connection.class, TestCluster.class);
 
     /** JUnit closes it after the last callback of a test. Before 5.13 it knows only its own interface. */
@@ -66,6 +69,9 @@ final class FlotillaExtension implements ParameterResolver, InvocationIntercepto
         }
         TestCluster cluster = cluster(context);
         Class<?> type = parameter.getParameter().getType();
+        if (type == TestCluster.class) {
+            context.getStore(NAMESPACE).put(WITH_FAULTS, cluster);
+        }
         if (type == Connection.class) {
             Connection shared = own(context, Connection.class, () -> {
                 Connection connection = cluster.dataSource().getConnection();
@@ -91,6 +97,43 @@ final class FlotillaExtension implements ParameterResolver, InvocationIntercepto
             method.proceed();
         } finally {
             BEFORE_ALL.remove();
+        }
+    }
+
+    @Override
+    public void beforeTestExecution(ExtensionContext context) {
+        if (OF_SPRING.get() == null && isOfSpring(context)) {
+            throw new ExtensionConfigurationException(
+                    "The application does not use the database of this test, because"
+                            + " @TestExecutionListeners has replaced the listener of @FlotillaTest: add mergeMode = MERGE_WITH_DEFAULTS.");
+        }
+    }
+
+    @Override
+    public void interceptTestMethod(
+            Invocation<@Nullable Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        runWithFaults(test, context);
+    }
+
+    @Override
+    public void interceptTestTemplateMethod(
+            Invocation<@Nullable Void> test, ReflectiveInvocationContext<Method> call, ExtensionContext context)
+            throws Throwable {
+        runWithFaults(test, context);
+    }
+
+    @Override
+    public void interceptDynamicTest(
+            Invocation<@Nullable Void> test, DynamicTestInvocationContext call, ExtensionContext context)
+            throws Throwable {
+        runWithFaults(test, context);
+    }
+
+    private static void runWithFaults(Invocation<@Nullable Void> test, ExtensionContext context) throws Throwable {
+        test.proceed();
+        if (context.getStore(NAMESPACE).get(WITH_FAULTS) instanceof TestCluster cluster) {
+            cluster.checkFaultsHappened();
         }
     }
 

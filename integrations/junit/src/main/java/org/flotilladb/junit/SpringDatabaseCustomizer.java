@@ -4,6 +4,9 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
@@ -25,10 +28,34 @@ record SpringDatabaseCustomizer(TemplateRecipe recipe, int nodes) implements Con
         environment
                 .getPropertySources()
                 .addFirst(new MapPropertySource("flotillaTest", Map.of("spring.test.database.replace", "NONE")));
+        context.getBeanFactory().addBeanPostProcessor(new SameUser());
         // As a bean it runs after the configuration classes are read, so it sees their DataSources.
         ((BeanDefinitionRegistry) context.getBeanFactory())
                 .registerBeanDefinition(
                         REPLACER, new RootBeanDefinition(Replacer.class, () -> new Replacer(this, environment)));
+    }
+
+    /**
+     * Lets migrations and scripts use the DataSource of the test. For a user of their own, Spring Boot would derive another one, and the
+     * database of a test does not have that user.
+     */
+    private static final class SameUser implements BeanPostProcessor {
+        /** The classes are in other packages in Spring Boot 3 and 4. */
+        private static final Map<String, String> USER_PROPERTIES = Map.of(
+                "FlywayProperties", "user", "LiquibaseProperties", "user", "SqlInitializationProperties", "username");
+
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            String user = USER_PROPERTIES.get(bean.getClass().getSimpleName());
+            if (user != null && bean.getClass().getName().startsWith("org.springframework.")) {
+                BeanWrapper properties = new BeanWrapperImpl(bean);
+                if (!properties.isReadableProperty("url") || properties.getPropertyValue("url") == null) {
+                    properties.setPropertyValue(user, null);
+                    properties.setPropertyValue("password", null);
+                }
+            }
+            return bean;
+        }
     }
 
     private record Replacer(SpringDatabaseCustomizer test, ConfigurableEnvironment environment)

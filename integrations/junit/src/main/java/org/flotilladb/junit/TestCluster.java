@@ -21,20 +21,34 @@ public final class TestCluster {
     private final FlotillaDataSource dataSource;
     private volatile boolean hasFaultOfRun;
 
+    /** Whether the test or its application has asked for the way to this database. */
+    private volatile boolean isKnown;
+
+    private volatile boolean hasFaultOfNodes;
+    private volatile boolean hasDroppedFault;
+
     TestCluster(DisposableDatabase database) {
         this.database = database;
         this.dataSource = new FlotillaDataSource(database.url(), "", "");
     }
 
     public String url() {
+        isKnown = true;
         return database.url();
     }
 
     public DataSource dataSource() {
+        isKnown = true;
         return dataSource;
     }
 
-    /** Lets the next commit that changes rows fail, on whichever connection. A further call concerns the commit after it. */
+    /** A connection for the extension itself. */
+    Connection connect() throws SQLException {
+        return dataSource.getConnection();
+    }
+
+    /** Lets the next commit that changes rows fail, on whichever connection. A further call concerns the commit after it. The
+     * test fails if there is no such commit. */
     public void failNextCommit(CommitFault fault) {
         failCommit(1, Objects.requireNonNull(fault, "fault"));
     }
@@ -60,7 +74,7 @@ public final class TestCluster {
 
     /** Stops a node without a warning to the others. It keeps its data. */
     public void stopNode(int node) {
-        nodes().stop(node);
+        brokenNodes().stop(node);
     }
 
     /** Starts a stopped node, which then catches up. */
@@ -71,7 +85,7 @@ public final class TestCluster {
     /** Returns the node that commits the writes of a table, or of its first Region. Waits for an election. */
     public int leaderOf(String table) throws SQLException {
         BreakableCluster nodes = nodes();
-        try (Connection connection = dataSource.getConnection();
+        try (Connection connection = connect();
                 PreparedStatement query = connection.prepareStatement("SELECT * FROM FLOTILLA_REGIONS(?)")) {
             query.setString(1, table);
             try (ResultSet regions = query.executeQuery()) {
@@ -90,7 +104,7 @@ public final class TestCluster {
 
     /** Cuts these nodes off from the others, in the place of an earlier cut. The application still reaches all nodes. */
     public void cutOff(int... nodes) {
-        nodes().cutOff(nodes);
+        brokenNodes().cutOff(nodes);
     }
 
     /** Lets each sync of a node's disk take this time. */
@@ -98,15 +112,35 @@ public final class TestCluster {
         if (syncTime.isNegative()) {
             throw new IllegalArgumentException("The time of a sync cannot be negative, and is " + syncTime + ".");
         }
-        nodes().setSyncTime(node, syncTime.toNanos());
+        brokenNodes().setSyncTime(node, syncTime.toNanos());
     }
 
     /** Ends all faults: starts the stopped nodes, joins the network, makes the disks fast, and lets commits succeed. The fault of {@link FaultAtEachCommit} stays. */
     public void mend() {
-        if (!hasFaultOfRun) {
-            commits().clear();
+        if (!hasFaultOfRun && commits().clear()) {
+            hasDroppedFault = true;
         }
         database.cluster().ifPresent(BreakableCluster::mend);
+    }
+
+    /** Fails a test that has passed although its faults cannot have reached the application. */
+    void checkFaultsHappened() {
+        if (commits().clear() || hasDroppedFault) {
+            throw new AssertionError(
+                    "The fault of failNextCommit has not happened, because no commit has changed rows after it."
+                            + " Does the application use the database of @FlotillaTest, and is the test free of @Transactional?");
+        }
+        if (hasFaultOfNodes && !isKnown) {
+            throw new AssertionError(
+                    "The test has broken nodes of a database that nothing uses. Give the application the"
+                            + " DataSource or the URL of @FlotillaTest; in Spring, that is the primary DataSource.");
+        }
+    }
+
+    private BreakableCluster brokenNodes() {
+        BreakableCluster nodes = nodes();
+        hasFaultOfNodes = true;
+        return nodes;
     }
 
     private BreakableCluster nodes() {

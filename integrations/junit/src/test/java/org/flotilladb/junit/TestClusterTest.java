@@ -5,6 +5,7 @@ import static org.flotilladb.junit.TestRuns.value;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -12,6 +13,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -101,5 +103,34 @@ class TestClusterTest {
         update(database, DEPOSIT);
         assertEquals("102", value(database, TOTAL));
         assertThrows(IllegalArgumentException.class, () -> cluster.cutOff(0));
+    }
+
+    @FlotillaTest(scripts = "bank.sql", nodes = 3)
+    static class Accidents {
+        @Test
+        void noCommit(TestCluster cluster, DataSource database) throws SQLException {
+            cluster.failNextCommit(CommitFault.CONFLICT);
+            value(database, TOTAL);
+        }
+
+        @Test
+        void mendedBeforeTheCommit(TestCluster cluster, DataSource database) throws SQLException {
+            cluster.failNextCommit(CommitFault.CONFLICT);
+            cluster.mend();
+            update(database, DEPOSIT);
+        }
+
+        @Test
+        void otherDatabase(TestCluster cluster) {
+            cluster.stopNode(1);
+        }
+    }
+
+    @Test
+    void faultThatCannotHaveReachedTheApplicationFailsItsTest() {
+        Map<String, String> outcomes = TestRuns.run(Accidents.class);
+        assertEquals(3, outcomes.size());
+        outcomes.forEach((test, message) -> assertTrue(
+                message.contains(test.startsWith("other") ? "that nothing uses" : "has not happened"), message));
     }
 }

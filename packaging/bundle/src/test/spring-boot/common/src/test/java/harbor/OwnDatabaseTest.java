@@ -1,5 +1,12 @@
 package harbor;
 
+import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.springframework.test.context.support.DependencyInjectionTestExecutionListener;
+import org.springframework.test.context.TestExecutionListeners;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -31,6 +38,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 @SpringBootTest(
         properties = {
             "spring.datasource.url=jdbc:flotilla:node:${HARBOR_DATA};MODE=PostgreSQL",
+            "spring.flyway.user=migrator",
+            "spring.flyway.password=secret",
             "spring.datasource.hikari.autoCommit=false",
             "spring.datasource.hikari.transaction-isolation=TRANSACTION_SERIALIZABLE",
             "spring.jpa.properties.hibernate.connection.provider_disables_autocommit=true"
@@ -118,5 +127,23 @@ class OwnDatabaseTest {
         void transactionAndScriptUseTheDatabaseOfTheTest() {
             assertEquals(1, boats.count());
         }
+    }
+
+    @SpringJUnitConfig(Object.class)
+    @FlotillaTest
+    @TestExecutionListeners(DependencyInjectionTestExecutionListener.class)
+    static class WithOwnListeners {
+        @Test
+        void test() {}
+    }
+
+    @Test
+    void listenersThatReplaceOursFailTheTest() {
+        SummaryGeneratingListener outcome = new SummaryGeneratingListener();
+        // Another thread does not have the database of this test.
+        CompletableFuture.runAsync(() -> LauncherFactory.create().execute(
+                LauncherDiscoveryRequestBuilder.request().selectors(DiscoverySelectors.selectClass(WithOwnListeners.class)).build(), outcome),
+                task -> new Thread(task).start()).join();
+        assertTrue(outcome.getSummary().getFailures().get(0).getException().getMessage().contains("MERGE_WITH_DEFAULTS"));
     }
 }
