@@ -1,5 +1,7 @@
 package org.flotilladb.engine;
 
+import java.util.Optional;
+
 /**
  * Separates the code of an SQL text from its literals, quoted names and comments, by the rules of H2's tokenizer. The driver, the engine
  * and the shell use it to search a text before H2 parses it. It depends only on the JDK, so the shell works without H2. Names in brackets,
@@ -173,6 +175,38 @@ public final class SqlScanner {
 
     private boolean inComment() {
         return part == Part.LINE_COMMENT || part == Part.BLOCK_COMMENT;
+    }
+
+    /**
+     * Describes the comment or quote that a script leaves open, and which therefore hides the rest of it.
+     *
+     * @param firstLine the number of the line in which the text begins
+     */
+    public static Optional<String> unclosed(String sql, int firstLine) {
+        SqlScanner scanner = new SqlScanner();
+        int openedAt = 0;
+        for (int i = 0; i < sql.length(); i++) {
+            openedAt = scanner.isOpen() ? openedAt : i;
+            scanner.accept(sql.charAt(i));
+        }
+        String rest = " that begins in line " + (firstLine + lineBreaks(sql.substring(0, openedAt))) + " is not closed";
+        return Optional.ofNullable(
+                switch (scanner.part) {
+                    case BLOCK_COMMENT -> "the comment" + rest + "; each /* within it needs a */ of its own";
+                    case DOLLAR_QUOTED -> "the block" + rest + "; end it with $$";
+                    case QUOTED -> "the quote" + rest + "; within a quote, write " + scanner.quote + " twice";
+                    case CODE, LINE_COMMENT -> null;
+                });
+    }
+
+    /** A line ends with LF, with CR, or with both. */
+    public static int lineBreaks(CharSequence text) {
+        int count = 0;
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            count += c == '\r' || (c == '\n' && (i == 0 || text.charAt(i - 1) != '\r')) ? 1 : 0;
+        }
+        return count;
     }
 
     /** The length at which the reader of a script gives up, because a quote is probably not closed. */

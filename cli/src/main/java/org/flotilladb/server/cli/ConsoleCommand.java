@@ -13,6 +13,7 @@ import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
 import org.flotilladb.server.cli.connect.NodeAddresses;
+import org.flotilladb.server.cli.shell.ShellConnection;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,7 +40,10 @@ final class ConsoleCommand implements Callable<Integer> {
     public Integer call() throws SQLException {
         InetSocketAddress socket = socket();
         String url = NodeAddresses.areNodes(given) ? NodeAddresses.url("console", given) : given;
-        try (ConsoleServer console = new ConsoleServer(socket, (database, login) -> open(url, login));
+        try (ConsoleServer console = new ConsoleServer(
+                        socket,
+                        (database, login) -> open(
+                                database.isEmpty() ? url : ShellConnection.withName(url, "the URL", database), login));
                 // Keeps a database in memory while the user ends other sessions.
                 Connection kept = openUnlessPageLogsIn(url)) {
             if (kept != null) {

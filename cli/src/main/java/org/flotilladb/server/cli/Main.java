@@ -118,6 +118,16 @@ public final class Main implements Runnable {
 
     /** Runs a command line and returns its exit code. Prints only to these streams. */
     static int run(PrintStream out, PrintStream err, String... args) {
+        int code = execute(out, err, args);
+        // A PrintStream hides its failures, and a script would continue with half of the output.
+        if (out.checkError()) {
+            err.println("flotilla: standard output is closed or full, so the output is incomplete");
+            return code == 0 ? CommandLine.ExitCode.SOFTWARE : code;
+        }
+        return code;
+    }
+
+    private static int execute(PrintStream out, PrintStream err, String... args) {
         if (args.length == 2 && args[0].equals("shell") && args[1].startsWith("jdbc:")) {
             // There is no option to parse, and the parser would take a third of the time until the prompt appears.
             try {

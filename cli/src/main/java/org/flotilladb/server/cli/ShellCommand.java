@@ -3,19 +3,18 @@ package org.flotilladb.server.cli;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import java.util.zip.ZipException;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.server.cli.common.CliException;
@@ -27,8 +26,8 @@ import org.flotilladb.server.cli.connect.NodeAddresses;
 import org.flotilladb.server.cli.dump.DumpLoader;
 import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.shell.CancelSignal;
-import org.flotilladb.server.cli.shell.ScriptStart;
 import org.flotilladb.server.cli.shell.ShellConnection;
+import org.flotilladb.server.cli.shell.ShellScript;
 import org.flotilladb.server.cli.shell.ShellSession;
 import org.flotilladb.server.cli.shell.SqlRunner;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
@@ -60,8 +59,8 @@ final class ShellCommand implements Callable<Integer> {
     @Parameters(paramLabel = "URL", description = "For example jdbc:flotilla:file:./data or jdbc:flotilla:mem:test.")
     private String url;
 
-    @ArgGroup
-    private Source source;
+    @ArgGroup(multiplicity = "0..*")
+    private List<Source> sources = new ArrayList<>();
 
     @Option(
             names = "--dialect",
@@ -83,36 +82,14 @@ final class ShellCommand implements Callable<Integer> {
         @Option(
                 names = {"-c", "--command"},
                 paramLabel = "SQL",
-                description = "Run these statements, then exit. May be given several times.")
-        private List<String> commands;
+                description = "Run these statements, then exit. Several -c and -f run in their order.")
+        private String command;
 
         @Option(
                 names = {"-f", "--file"},
                 paramLabel = "FILE",
-                description = "Run the statements of this file (UTF-8), then exit.")
+                description = "Run the statements of this file, also with gzip, then exit.")
         private Path file;
-
-        private InputStream open() throws IOException {
-            if (commands != null) {
-                return new ByteArrayInputStream(String.join("\n;\n", commands).getBytes(StandardCharsets.UTF_8));
-            }
-            return Files.newInputStream(checkedFile());
-        }
-
-        private SourceFile openDump() throws IOException {
-            if (commands == null) {
-                return SourceFile.of(checkedFile().toString());
-            }
-            byte[] text = (String.join("\n;\n", commands) + "\n;").getBytes(StandardCharsets.UTF_8);
-            return SourceFile.copy("-c", new ByteArrayInputStream(text));
-        }
-
-        private Path checkedFile() {
-            if (Files.isDirectory(file)) {
-                throw new CliException(file + " is a directory; -f wants a file with SQL statements");
-            }
-            return file;
-        }
     }
 
     /** The command without options. */
@@ -124,20 +101,33 @@ final class ShellCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, SQLException {
-        boolean hasPrompt = source == null && TerminalDetection.isInteractive();
+        boolean hasPrompt = sources.isEmpty() && TerminalDetection.isInteractive();
         options.check(dialectName != null, hasPrompt);
         if (dialectName != null) {
             return loadDump();
         }
-        // The file is opened first, so that a wrong file name does not create a database.
-        try (InputStream script = source == null ? null : source.open();
-                ShellConnection database =
-                        database(hasPrompt ? connectInBackground() : CompletableFuture.completedFuture(connect()))) {
-            try {
-                return run(database, script);
-            } finally {
-                // Without a prompt, the closing of the database would wait for it.
-                promptIsReady.cancel(false);
+        List<ShellScript> scripts = new ArrayList<>();
+        try {
+            // The files are opened first, so that a wrong one neither creates a database nor leaves half of the work
+            // done.
+            for (Source source : sources) {
+                scripts.add(
+                        source.file == null
+                                ? ShellScript.ofText(source.command)
+                                : ShellScript.ofFile(source.file, options.encoding()));
+            }
+            try (ShellConnection database =
+                    database(hasPrompt ? connectInBackground() : CompletableFuture.completedFuture(connect()))) {
+                try {
+                    return run(database, scripts);
+                } finally {
+                    // Without a prompt, the closing of the database would wait for it.
+                    promptIsReady.cancel(false);
+                }
+            }
+        } finally {
+            for (ShellScript script : scripts) {
+                script.close();
             }
         }
     }
@@ -146,10 +136,10 @@ final class ShellCommand implements Callable<Integer> {
         DumpDialect dialect = DumpDialect.named(dialectName)
                 .orElseThrow(() -> new UsageException(
                         "there is no dialect '" + dialectName + "'; there are postgresql, mysql and sqlite"));
-        if (source == null && TerminalDetection.isInteractive()) {
+        if (sources.isEmpty() && TerminalDetection.isInteractive()) {
             throw new UsageException("--dialect loads a dump; name it with -f FILE, or send it to standard input");
         }
-        try (SourceFile file = source == null ? SourceFile.copy("standard input", System.in) : source.openDump();
+        try (SourceFile file = openDump();
                 SourceFile dump = file.withAsciiBytes()) {
             dialect.check(dump);
             try (ShellConnection database = database(CompletableFuture.completedFuture(connect()))) {
@@ -161,6 +151,24 @@ final class ShellCommand implements Callable<Integer> {
         } catch (EOFException | ZipException | CharacterCodingException e) {
             throw SourceFile.damaged("the dump", e);
         }
+    }
+
+    private SourceFile openDump() throws IOException {
+        if (sources.isEmpty()) {
+            return SourceFile.copy("standard input", System.in);
+        }
+        if (sources.stream().allMatch(source -> source.file == null)) {
+            String text = sources.stream().map(source -> source.command + "\n;").collect(Collectors.joining("\n"));
+            return SourceFile.copy("-c", new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
+        }
+        if (sources.size() > 1) {
+            throw new UsageException("--dialect loads one dump; join its files, for example with cat");
+        }
+        Path file = sources.get(0).file;
+        if (Files.isDirectory(file)) {
+            throw new CliException(file + " is a directory; -f wants a file with SQL statements");
+        }
+        return SourceFile.of(file.toString());
     }
 
     private Connection connect() throws SQLException {
@@ -198,28 +206,26 @@ final class ShellCommand implements Callable<Integer> {
         // The caller has printed them.
         connection.clearWarnings();
         try (ShellConnection database = command.database(CompletableFuture.completedFuture(connection))) {
-            return command.run(database, null);
+            return command.run(database, List.of());
         }
     }
 
-    /** @param script null for standard input */
-    private int run(ShellConnection database, InputStream script) throws IOException, SQLException {
+    /** @param scripts empty for standard input */
+    private int run(ShellConnection database, List<ShellScript> scripts) throws IOException, SQLException {
         CancelSignal cancel = new CancelSignal();
         try (TerminalScreen screen =
-                        script == null && TerminalDetection.isInteractive() ? TerminalScreen.ofSystem() : null;
+                        scripts.isEmpty() && TerminalDetection.isInteractive() ? TerminalScreen.ofSystem() : null;
                 ResultDisplay display = new ResultDisplay(
                         System.out, System.err, screen == null ? scriptScreen() : screen, cancel::isRaised)) {
             ShellSession session = new ShellSession(database, display, cancel);
             options.applyTo(session);
-            if (script != null && source.file != null) {
-                session.enter(source.file);
-                return run(session, script, source.file.toString());
-            }
-            if (script != null) {
-                return run(session, script, null);
+            if (!scripts.isEmpty()) {
+                return run(session, scripts);
             }
             if (screen == null) {
-                return run(session, System.in, "standard input");
+                try (ShellScript input = ShellScript.ofPipe(System.in, "standard input", options.encoding())) {
+                    return run(session, List.of(input));
+                }
             }
             ProgressPrinter progress = new ProgressPrinter(System.err, System::nanoTime);
             Progress.listen(progress::print);
@@ -234,25 +240,12 @@ final class ShellCommand implements Callable<Integer> {
         }
     }
 
-    private int run(ShellSession session, InputStream script, String name) throws IOException, SQLException {
-        ScriptStart start = new ScriptStart(script, SourceFile.HEAD_BYTES);
-        Reader in = ShellSession.utf8(start);
-        try {
-            boolean succeeded =
-                    options.isSingleTransaction() ? session.runInOneTransaction(in, name) : session.runScript(in, name);
-            session.warnAboutUncommittedChanges();
-            // A script of MySQL may succeed although its backslashes mean something else.
-            advice(start, name).ifPresent(advice -> System.err.println("Hint: " + advice));
-            return succeeded ? 0 : 1;
-        } catch (CharacterCodingException e) {
-            throw new CliException(
-                    advice(start, name).orElse(name + " is not in UTF-8; convert it first, for example with iconv"), e);
-        }
-    }
-
-    private static Optional<String> advice(ScriptStart start, String name) {
-        return name == null
-                ? Optional.empty()
-                : DumpDialect.recognize(start.text()).map(found -> found.advice(name));
+    private int run(ShellSession session, List<ShellScript> scripts) throws IOException, SQLException {
+        boolean succeeded =
+                options.isSingleTransaction() ? session.runInOneTransaction(scripts) : session.runScripts(scripts);
+        session.warnAboutUncommittedChanges();
+        // A script of MySQL may succeed although its backslashes mean something else.
+        scripts.forEach(script -> script.dialectAdvice().ifPresent(advice -> System.err.println("Hint: " + advice)));
+        return succeeded ? 0 : 1;
     }
 }

@@ -37,6 +37,17 @@ final class ShellOptions {
             description = "Set a variable, as \\set does. May be given several times.")
     private List<String> variables = new ArrayList<>();
 
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            description = "The encoding of scripts. By default it is detected in a file, and UTF-8 in a pipe.")
+    private String encoding;
+
+    /** Null unless it is given. */
+    String encoding() {
+        return encoding;
+    }
+
     boolean isSingleTransaction() {
         return isSingleTransaction;
     }
@@ -51,6 +62,9 @@ final class ShellOptions {
             throw new UsageException(
                     "--dialect loads a dump, and works without --format, --no-header, --single-transaction, --continue-on-error and --set");
         }
+        if (loadsDump && encoding != null) {
+            throw new UsageException("--dialect reads the encoding from the dump; omit --encoding");
+        }
         if (isSingleTransaction && continuesOnError) {
             throw new UsageException("--single-transaction ends at the first error; omit it, or --continue-on-error");
         }
@@ -63,6 +77,7 @@ final class ShellOptions {
         if (format != null) {
             session.display().setFormat(format);
         }
+        session.setEncoding(encoding);
         session.display().setShowsHeader(!omitsHeader);
         if (continuesOnError) {
             session.setVariable("ON_ERROR_STOP", "off");

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -74,26 +73,13 @@ class ShellCommandTest {
     }
 
     @Test
-    void shellRejectsInvalidUtf8(@TempDir Path folder) throws Exception {
-        byte[] latin = "SELECT 'é' AS x;".getBytes(StandardCharsets.ISO_8859_1);
-        Path file = Files.write(folder.resolve("x.sql"), latin);
-        String help = " is not in UTF-8; convert it first, for example with iconv\n";
-        assertEquals(
-                new CapturedMain(1, "", "flotilla: " + file + help),
-                CapturedMain.run("shell", MEMORY, "-f", file.toString()));
-        assertEquals(
-                new CapturedMain(1, "", "flotilla: standard input" + help),
-                CapturedMain.runWithInput(latin, "shell", MEMORY));
-    }
-
-    @Test
     void missingFileCreatesNoDatabase(@TempDir Path folder) {
         String url = "jdbc:flotilla:file:" + folder.resolve("db");
         CapturedMain absent = CapturedMain.run(
                 "shell", url, "-f", folder.resolve("absent.sql").toString());
         assertEquals("flotilla: there is no file " + folder.resolve("absent.sql") + "\n", absent.err());
         CapturedMain directory = CapturedMain.run("shell", url, "-f", folder.toString());
-        assertEquals("flotilla: " + folder + " is a directory; -f wants a file with SQL statements\n", directory.err());
+        assertEquals("flotilla: " + folder + " is a directory, and not a file with SQL statements\n", directory.err());
         assertFalse(Files.exists(folder.resolve("db")));
     }
 

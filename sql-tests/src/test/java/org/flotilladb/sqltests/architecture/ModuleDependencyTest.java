@@ -265,6 +265,7 @@ class ModuleDependencyTest {
                         "picocli..",
                         "org.jline..",
                         "de.siegmar.fastcsv..",
+                        "org.dhatim.fastexcel..",
                         "com.fasterxml.jackson.core..",
                         "org.HdrHistogram..",
                         "org.bouncycastle.."))
@@ -392,6 +393,7 @@ class ModuleDependencyTest {
                                 "picocli..",
                                 "org.jline..",
                                 "de.siegmar.fastcsv..",
+                                "org.dhatim.fastexcel..",
                                 "com.fasterxml.jackson.core..",
                                 "org.bouncycastle..",
                                 "com.sun.management..")));

@@ -12,6 +12,7 @@ public enum MetaCommand {
     INDEXES("\\di \\di+ .indexes", "[PATTERN]", "list indexes"),
     VIEWS("\\dv \\dv+", "[PATTERN]", "list views"),
     SEQUENCES("\\ds \\ds+", "[PATTERN]", "list sequences"),
+    FUNCTIONS("\\df \\df+", "[PATTERN]", "list the functions that users have created"),
     SCHEMAS("\\dn \\dn+", "[PATTERN]", "list schemas"),
     USERS("\\du \\du+", "[PATTERN]", "list users and roles"),
     DATABASES("\\l \\l+ \\list .databases", "[PATTERN]", "list databases"),
@@ -23,9 +24,11 @@ public enum MetaCommand {
     SESSIONS("\\sessions", "", "list the sessions of the database"),
     CONNECT("\\c \\connect", "[NAME|URL|- [USER]]", "connect to another database, or again"),
     INCLUDE("\\i \\include .read", "FILE", "run a script"),
+    INCLUDE_RELATIVE("\\ir \\include_relative", "FILE", "run a script that is beside the running one"),
     COPY("\\copy", "TABLE FROM|TO FILE", "import or export rows; also (QUERY) TO FILE"),
     EDIT("\\e \\edit", "[FILE]", "edit the last statement or a file"),
     GO("\\g", "", "run the last statement again"),
+    GO_EXPANDED("\\gx \\G", "", "the same, with a line for each value"),
     WATCH("\\watch", "[SECONDS] [c=COUNT]", "repeat the last statement until Ctrl-C"),
     MODE(".mode", "[FORMAT]", "show or set the format of results"),
     EXPANDED("\\x", "[on|off|auto]", "show a line for each value"),
@@ -44,9 +47,6 @@ public enum MetaCommand {
             "\\a", ".mode tabs",
             "\\t", ".headers off",
             "\\pset", ".mode",
-            "\\gx", "\\x, and then \\g",
-            "\\ir", "\\i",
-            "\\df", "TABLE INFORMATION_SCHEMA.ROUTINES;",
             "\\dp", "TABLE INFORMATION_SCHEMA.RIGHTS;",
             "\\conninfo", "SELECT DATABASE(), CURRENT_USER;",
             ".import", "\\copy TABLE FROM FILE",
@@ -93,7 +93,7 @@ public enum MetaCommand {
 
     /** Whether it may follow a statement without a semicolon. */
     boolean takesStatement() {
-        return this == EDIT || this == GO || this == WATCH || this == QUIT;
+        return this == EDIT || this == GO || this == GO_EXPANDED || this == WATCH || this == QUIT;
     }
 
     static String help() {

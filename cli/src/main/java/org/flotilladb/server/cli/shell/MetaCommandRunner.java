@@ -74,6 +74,7 @@ final class MetaCommandRunner {
             case INDEXES -> show(catalog().indexes());
             case VIEWS -> show(catalog().views());
             case SEQUENCES -> show(catalog().sequences());
+            case FUNCTIONS -> show(catalog().functions());
             case SCHEMAS -> show(catalog().schemas());
             case USERS -> show(catalog().users());
             case DATABASES -> show(catalog().databases());
@@ -85,9 +86,11 @@ final class MetaCommandRunner {
             case SESSIONS -> showCluster(SESSIONS);
             case CONNECT -> connect();
             case INCLUDE -> succeeded = session.runFile(text.file());
+            case INCLUDE_RELATIVE -> succeeded = session.runFile(session.besideScript(text.file()));
             case COPY -> succeeded = new CopyRequest(text.argument()).run(database, session.cancel());
             case EDIT -> edit();
             case GO -> succeeded = session.runLast(where, 1);
+            case GO_EXPANDED -> succeeded = runExpanded();
             case WATCH -> succeeded = watch();
             case MODE -> setFormat(text.argument().isEmpty() ? display.format() : format(text.argument()));
             case EXPANDED -> expand();
@@ -181,6 +184,16 @@ final class MetaCommandRunner {
             session.dialog().edit(file);
         } finally {
             Files.deleteIfExists(file);
+        }
+    }
+
+    private boolean runExpanded() throws SQLException {
+        OutputFormat format = display.format();
+        display.setFormat(OutputFormat.VERTICAL);
+        try {
+            return session.runLast(where, 1);
+        } finally {
+            display.setFormat(format);
         }
     }
 

@@ -111,7 +111,7 @@ public final class ShellConnection implements AutoCloseable {
     void connect(String target, String user, Supplier<String> password) throws SQLException {
         Connection old = connection();
         boolean isUrl = target.startsWith("jdbc:");
-        String newUrl = isUrl ? target : target.equals("-") ? url : withName(target);
+        String newUrl = isUrl ? target : target.equals("-") ? url : withName(url, publicUrl(), target);
         Properties newLogin = (Properties) login.clone();
         if (user != null) {
             newUrl = isUrl ? newUrl : without(newUrl, "USER|PASSWORD");
@@ -150,7 +150,12 @@ public final class ShellConnection implements AutoCloseable {
         return password != null;
     }
 
-    private String withName(String database) {
+    /**
+     * Returns the URL of another database of the same server or cluster.
+     *
+     * @param shown the URL for a message
+     */
+    public static String withName(String url, String shown, String database) {
         if (!database.matches("[^;?&=/:\\s]+")) {
             throw new CliException(
                     "'" + database + "' is neither the name of a database nor a URL that begins with jdbc:");
@@ -161,7 +166,7 @@ public final class ShellConnection implements AutoCloseable {
         }
         Matcher parts = NAMED_URL.matcher(url);
         if (!parts.matches()) {
-            throw new CliException(publicUrl() + " has no other databases; name another one by its URL");
+            throw new CliException(shown + " has no other databases; name another one by its URL");
         }
         String server = parts.group(1);
         return server + (server.endsWith("/") || server.endsWith(":") ? "" : "/") + database + parts.group(3);

@@ -1,19 +1,16 @@
 package org.flotilladb.server.cli.shell;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.Reader;
 import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Locale;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
@@ -33,6 +30,7 @@ public final class ShellSession {
     /** Null without a prompt. */
     private ShellDialog dialog;
 
+    private String encoding;
     private boolean continuesOnError;
     private boolean isSingleTransaction;
     private boolean hasQuit;
@@ -45,9 +43,37 @@ public final class ShellSession {
         this.runner = new SqlRunner(database, display, cancel);
     }
 
-    /** Returns a reader that rejects invalid UTF-8. The default decoder would replace it by question marks. */
-    public static Reader utf8(InputStream script) {
-        return new BufferedReader(new InputStreamReader(script, StandardCharsets.UTF_8.newDecoder()));
+    /** Sets the encoding of the files that scripts include; null detects it. */
+    public void setEncoding(String encoding) {
+        this.encoding = encoding;
+    }
+
+    /** Runs the scripts in order, and returns whether all their statements and commands have succeeded. */
+    public boolean runScripts(List<ShellScript> scripts) throws IOException {
+        boolean succeeded = true;
+        for (int i = 0; i < scripts.size() && !ends(succeeded); i++) {
+            succeeded &= run(scripts.get(i));
+        }
+        return succeeded;
+    }
+
+    private boolean ends(boolean hasSucceeded) {
+        return hasQuit || cancel.isRaised() || (!hasSucceeded && (!continuesOnError || isSingleTransaction));
+    }
+
+    private boolean run(ShellScript script) throws IOException {
+        Reader text = script.text();
+        script.assumption().ifPresent(display::warning);
+        if (script.path() != null) {
+            openFiles.push(script.path());
+        }
+        try {
+            return runScript(text, script.name());
+        } catch (CharacterCodingException e) {
+            throw script.undecodable(e);
+        } finally {
+            openFiles.removeFirstOccurrence(script.path());
+        }
     }
 
     /**
@@ -59,14 +85,14 @@ public final class ShellSession {
         return run(new StatementSplitter(script), source);
     }
 
-    /** Like {@link #runScript}, but commits all changes at the end, or none after an error. */
-    public boolean runInOneTransaction(Reader script, String source) throws IOException, SQLException {
+    /** Like {@link #runScripts}, but commits all changes at the end, or none after an error. */
+    public boolean runInOneTransaction(List<ShellScript> scripts) throws IOException, SQLException {
         Connection connection = database.connection();
         connection.setAutoCommit(false);
         isSingleTransaction = true;
         boolean succeeded = false;
         try {
-            succeeded = runScript(script, source);
+            succeeded = runScripts(scripts);
         } finally {
             if (!succeeded && !connection.isClosed()) {
                 connection.rollback();
@@ -97,28 +123,20 @@ public final class ShellSession {
         }
     }
 
-    /** Notes that the statements now come from this file, which {@code \i} must not run again. */
-    public void enter(Path file) {
-        openFiles.push(file);
+    /** Resolves a path of {@code \ir} against the directory of the running script. */
+    Path besideScript(Path file) {
+        return openFiles.isEmpty() ? file : openFiles.element().resolveSibling(file);
     }
 
     /** Runs the script of {@code \i}. */
     boolean runFile(Path file) throws IOException {
-        if (Files.isDirectory(file)) {
-            throw new CliException(file + " is a directory, and not a file with SQL statements");
-        }
         for (Path open : openFiles) {
             if (Files.isSameFile(open, file)) {
                 throw new CliException(file + " includes itself, so it would never end");
             }
         }
-        enter(file);
-        try (Reader script = utf8(Files.newInputStream(file))) {
-            return runScript(script, file.toString());
-        } catch (CharacterCodingException e) {
-            throw new CliException(file + " is not in UTF-8; convert it first, for example with iconv", e);
-        } finally {
-            openFiles.pop();
+        try (ShellScript script = ShellScript.ofFile(file, encoding)) {
+            return run(script);
         }
     }
 
@@ -138,17 +156,23 @@ public final class ShellSession {
                 }
                 boolean isDone = !cancel.isRaised() && run(next, source, inserts);
                 succeeded &= isDone;
-                if (hasQuit || cancel.isRaised() || (!isDone && (!continuesOnError || isSingleTransaction))) {
+                if (ends(isDone)) {
                     return succeeded && !cancel.isRaised();
                 }
             }
+        } catch (StatementSplitter.UnclosedException e) {
+            if (inserts.flush()) {
+                display.error((source == null ? "" : source + ": ") + e.getMessage());
+            }
+            return false;
         } catch (IOException | CliException e) {
             if (!inserts.flush()) {
                 return false;
             }
             throw e;
         }
-        return inserts.flush() && succeeded;
+        // The command reports a failed output when it ends.
+        return inserts.flush() && succeeded && !display.isOutputClosed();
     }
 
     private boolean run(StatementSplitter.Statement entry, String source, InsertBatch inserts) {

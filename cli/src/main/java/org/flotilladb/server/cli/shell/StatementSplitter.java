@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.server.cli.common.CliException;
@@ -16,11 +17,24 @@ public final class StatementSplitter {
     /** Some editors write it at the start of a file. */
     private static final int BYTE_ORDER_MARK = 0xFEFF;
 
+    private static final Set<String> STATEMENT_ENDS = Set.of("\\g", "\\gx", "\\G");
+
     private final Reader in;
     private final long maxChars;
     private boolean isTyped;
     private int line = 1;
-    private boolean first = true;
+
+    /** The character that is dropped if it comes next. */
+    private int ignored = BYTE_ORDER_MARK;
+
+    /** The script has ended within a comment or a quote. */
+    static final class UnclosedException extends CliException {
+        private static final long serialVersionUID = 1L;
+
+        UnclosedException(String message) {
+            super(message);
+        }
+    }
 
     public StatementSplitter(Reader in) {
         this(in, SqlScanner.maxStatementChars());
@@ -32,8 +46,8 @@ public final class StatementSplitter {
     }
 
     /**
-     * At the prompt, a command may also follow a statement without a semicolon. In a script, such a backslash may belong
-     * to a literal of another database.
+     * At the prompt, any command may follow a statement without a semicolon. In a script only {@code \g} may, because such a
+     * backslash may belong to a literal of another database.
      */
     static StatementSplitter ofTyped(Reader in) {
         StatementSplitter splitter = new StatementSplitter(in);
@@ -60,6 +74,8 @@ public final class StatementSplitter {
                 last = next;
             }
             return last != null && SqlScanner.code(last.sql).strip().equals("?");
+        } catch (UnclosedException e) {
+            return false;
         } catch (CliException e) {
             // The statement is too long, which its execution reports.
             return true;
@@ -84,6 +100,7 @@ public final class StatementSplitter {
             SqlScanner scanner = new SqlScanner();
             StringBuilder text = new StringBuilder();
             boolean hasCode = false;
+            int backslashAt = -1;
             String command = null;
             while (true) {
                 if (!in.ready() && !beforeWait.getAsBoolean()) {
@@ -91,6 +108,19 @@ public final class StatementSplitter {
                 }
                 c = read();
                 boolean isCode = c >= 0 && scanner.accept((char) c);
+                if (backslashAt >= 0 && endsLine(c)) {
+                    if (STATEMENT_ENDS.contains(text.substring(backslashAt).strip())) {
+                        command = text.substring(backslashAt);
+                        text.setLength(backslashAt);
+                        skipLineFeedAfter(c);
+                        break;
+                    }
+                    backslashAt = -1;
+                }
+                if (c < 0 && scanner.isOpen()) {
+                    throw new UnclosedException(
+                            SqlScanner.unclosed(text.toString(), line).orElseThrow());
+                }
                 if (c < 0 || (isCode && c == ';')) {
                     break;
                 }
@@ -100,17 +130,18 @@ public final class StatementSplitter {
                         command = (char) c + restOfLine();
                         break;
                     }
+                    backslashAt = c == '\\' ? text.length() : -1;
                 }
                 if (text.length() == maxChars) {
-                    throw new CliException(
-                            "the statement in line " + (line + lines(leadingBlanks(text))) + " " + SqlScanner.TOO_LONG);
+                    throw new CliException("the statement in line "
+                            + (line + SqlScanner.lineBreaks(leadingBlanks(text))) + " " + SqlScanner.TOO_LONG);
                 }
                 text.append((char) c);
             }
             String code = SqlScanner.code(text.toString());
             int start = code.length() - code.stripLeading().length();
-            int startLine = line + lines(text.substring(0, start));
-            line += lines(text) + (command == null ? 0 : 1);
+            int startLine = line + SqlScanner.lineBreaks(text.substring(0, start));
+            line += SqlScanner.lineBreaks(text) + (command == null ? 0 : 1);
             if (start < code.length() || command != null) {
                 return new Statement(start < code.length() ? text.toString().strip() : "", startLine, command);
             }
@@ -120,13 +151,23 @@ public final class StatementSplitter {
 
     private String restOfLine() throws IOException {
         StringBuilder text = new StringBuilder();
-        for (int c = read(); c >= 0 && c != '\n'; c = read()) {
+        int c = read();
+        for (; !endsLine(c); c = read()) {
             if (text.length() == maxChars) {
                 throw new CliException("the command in line " + line + " " + SqlScanner.TOO_LONG);
             }
             text.append((char) c);
         }
+        skipLineFeedAfter(c);
         return text.toString();
+    }
+
+    private static boolean endsLine(int c) {
+        return c < 0 || c == '\n' || c == '\r';
+    }
+
+    private void skipLineFeedAfter(int c) {
+        ignored = c == '\r' ? '\n' : -1;
     }
 
     /** Returns the white space and the comments before a statement. */
@@ -137,16 +178,12 @@ public final class StatementSplitter {
                 : text.subSequence(0, code.length() - code.stripLeading().length());
     }
 
-    private static int lines(CharSequence text) {
-        return (int) text.chars().filter(c -> c == '\n').count();
-    }
-
     private int read() throws IOException {
         int c = in.read();
-        if (first && c == BYTE_ORDER_MARK) {
+        if (c >= 0 && c == ignored) {
             c = in.read();
         }
-        first = false;
+        ignored = -1;
         return c;
     }
 }

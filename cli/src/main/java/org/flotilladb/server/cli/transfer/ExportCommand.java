@@ -228,7 +228,7 @@ public final class ExportCommand implements Callable<Integer> {
         public void write(byte[] bytes, int offset, int length) {
             out.write(bytes, offset, length);
             if (out.checkError()) {
-                throw new CliException("standard output is closed or full, so the export is incomplete");
+                throw new CliException("the export has stopped");
             }
         }
     }

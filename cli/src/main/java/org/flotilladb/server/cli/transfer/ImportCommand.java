@@ -26,7 +26,8 @@ import picocli.CommandLine.Parameters;
 /** The command {@code import} loads a file of rows into a table, or the file of an H2 database as a whole. */
 @Command(
         name = "import",
-        description = "Load a CSV, TSV or JSON Lines file into a table, or all tables of an H2 database (.mv.db).",
+        description =
+                "Load a CSV, TSV, JSON Lines or .xlsx file into a table, or all tables of an H2 database (.mv.db).",
         footer = {
             "",
             "The command detects the encoding, the separator, the header and the types. After an interruption, the",
@@ -73,7 +74,8 @@ public final class ImportCommand implements Callable<Integer> {
     public boolean runWith(Connection connection, BooleanSupplier cancelled) throws IOException, SQLException {
         try (SourceFile file = SourceFile.of(fileName);
                 FileImport rows = new FileImport(new RowFile(file, reading), notations, options)) {
-            return rows.run(connection, cancelled);
+            // The standard output of the shell has only the rows of queries.
+            return rows.run(connection, System.err, cancelled);
         } catch (KeySpaceException e) {
             throw new CliException(e.getMessage(), e);
         } catch (ZipException | EOFException e) {
@@ -93,7 +95,7 @@ public final class ImportCommand implements Callable<Integer> {
             }
             try (FileImport rows = new FileImport(new RowFile(file, reading), notations, options);
                     Connection connection = connectToFlotilla()) {
-                return rows.run(connection, () -> false);
+                return rows.run(connection, System.out, () -> false);
             }
         } catch (UsageException e) {
             throw e;

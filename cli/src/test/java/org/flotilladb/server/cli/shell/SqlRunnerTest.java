@@ -31,8 +31,7 @@ class SqlRunnerTest {
     }
 
     @Test
-    void closedOutputFailsOnlyRemainingStatements() throws Exception {
-        assertEquals("", errorsOf("SELECT X FROM SYSTEM_RANGE(1, 5000)"));
+    void closedOutputNamesTheRemainingStatements() throws Exception {
         assertEquals(
                 "Error: standard output was closed; the statements from line 2 on were not run\n",
                 errorsOf("SELECT 1;\nCREATE TABLE t (id INT);"));

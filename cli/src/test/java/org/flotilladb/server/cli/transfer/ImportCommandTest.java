@@ -235,4 +235,24 @@ class ImportCommandTest extends TransferFixture {
             assertEquals(List.of("2|2024-01-31|3.0"), rows(lower, "SELECT SUM(id), MAX(day_of), SUM(price) FROM t"));
         }
     }
+
+    @Test
+    void namesThatNeedQuotesArePrintedWithThem() throws Exception {
+        String out = succeeds("import", file("order.csv", "year,Body Mass (g),kind\n1880,3750,a\n"))
+                .out();
+        assertContains(out, "New table \"ORDER\":\n  \"YEAR\" ");
+        assertContains(out, "\n  \"BODY_MASS_(G)\" ");
+        assertContains(out, "\n  KIND ");
+        assertEquals(List.of("1880|3750"), rows("SELECT \"YEAR\", \"BODY_MASS_(G)\" FROM \"ORDER\""));
+    }
+
+    @Test
+    void fractionOfASecondIsNeverRounded() throws Exception {
+        execute("CREATE TABLE t (a TIME WITH TIME ZONE, b INTERVAL SECOND(2, 1), c TIMESTAMP(0))");
+        for (String row : List.of("08:15:00.75+01,,", ",1.25,", ",,10000-01-01 08:15:00.5")) {
+            importFails(file("t.csv", "a,b,c\n" + row + "\n"), "would be rounded");
+        }
+        succeeds("import", file("t.csv", "a,b\n08:15:00.000+01,1.50\n"));
+        assertEquals(List.of("08:15:00+01|INTERVAL '1.5' SECOND"), rows("SELECT a, b FROM t"));
+    }
 }

@@ -105,6 +105,20 @@ public final class CatalogListings {
         return new TextListing(List.of("Schema", "Name", "Type", "Start", "Increment", "Cycles"), rows);
     }
 
+    public TextListing functions() throws SQLException {
+        catalog.requireH2("their functions");
+        List<List<String>> rows = catalog.query("""
+                SELECT ROUTINE_SCHEMA, ROUTINE_NAME, LOWER(ROUTINE_TYPE), DATA_TYPE,
+                    (SELECT LISTAGG(DATA_TYPE, ', ') WITHIN GROUP (ORDER BY ORDINAL_POSITION) FROM INFORMATION_SCHEMA.PARAMETERS P
+                        WHERE P.SPECIFIC_SCHEMA = R.SPECIFIC_SCHEMA AND P.SPECIFIC_NAME = R.SPECIFIC_NAME)
+                FROM INFORMATION_SCHEMA.ROUTINES R ORDER BY ROUTINE_SCHEMA, SPECIFIC_NAME""");
+        return new TextListing(
+                List.of("Schema", "Name", "Type", "Result", "Arguments"),
+                rows.stream()
+                        .filter(row -> pattern.matches(new CatalogObject(row.get(0), row.get(1), row.get(2), "")))
+                        .toList());
+    }
+
     public TextListing schemas() throws SQLException {
         return named(
                 catalog.schemas().stream()

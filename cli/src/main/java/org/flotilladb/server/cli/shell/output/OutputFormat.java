@@ -39,7 +39,7 @@ public enum OutputFormat {
         try (LineOutput lines = new LineOutput(out, null, () -> false)) {
             (TerminalDetection.isInteractive() ? TABLE : TABS).print(rows, true, lines);
         } catch (LineOutput.EndedException e) {
-            // The reader has all that it wants, as after "| head".
+            // The command reports the failed output when it ends.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
@@ -243,11 +244,7 @@ public final class ResultDisplay implements AutoCloseable {
         error(where + (place == null ? ErrorFormatter.of(error) : place.message()));
         if (screen != null && place != null) {
             int start = Math.min(SqlToken.head(sql, 1).get(0).start(), place.index());
-            long line = firstLine
-                    + sql.substring(start, place.index())
-                            .chars()
-                            .filter(c -> c == '\n')
-                            .count();
+            long line = firstLine + SqlScanner.lineBreaks(sql.substring(start, place.index()));
             ScreenText.pointer("LINE " + line + ": ", sql, place.index(), screen.columns())
                     .forEach(err::println);
         }

@@ -9,7 +9,6 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.common.UsageException;
 
 /**
  * How the lines of a CSV file form a table.
@@ -22,20 +21,13 @@ record CsvLayout(char separator, long firstLine) {
     private static final String SEPARATORS = "\t;|,";
 
     private static final Pattern SEPARATOR_LINE = Pattern.compile("(?i)\"?sep=(.)\"?[ ,;]*\\R");
-    private static final int SAMPLE_ROWS = 200;
+    static final int SAMPLE_ROWS = 200;
 
     /** @param isWhole whether the sample is the whole file */
     static CsvLayout detect(String sample, boolean isWhole, ReadOptions options) {
-        if (options.headerLine != null && (options.headerLine < 1 || options.noHeader)) {
-            throw new UsageException("--header-line wants a line from 1, and excludes --no-header");
-        }
-        if (options.skippedLines != null && (options.skippedLines < 0 || options.headerLine != null)) {
-            throw new UsageException("--skip wants a number of lines from 0, and excludes --header-line");
-        }
         Matcher stated = SEPARATOR_LINE.matcher(sample);
         boolean isStated = stated.lookingAt();
-        long skippedLines = options.skippedLines == null ? 0 : options.skippedLines;
-        long firstLine = options.headerLine != null ? options.headerLine : Math.max(skippedLines + 1, isStated ? 2 : 1);
+        long firstLine = Math.max(options.firstLine(), isStated && options.headerLine == null ? 2 : 1);
         String candidates = options.separator != null
                 ? String.valueOf(FileFormat.separator(options.separator))
                 : options.format == FileFormat.TSV ? "\t" : isStated ? stated.group(1) : SEPARATORS;
@@ -47,12 +39,47 @@ record CsvLayout(char separator, long firstLine) {
                 best = trial;
             }
         }
+        return new CsvLayout(best.layout.separator, firstLine(best.rows, best.width, firstLine, options));
+    }
+
+    /**
+     * Returns the line of the header below a title, unless an option has stated the first line.
+     *
+     * @param width the number of fields of the table
+     */
+    static long firstLine(List<SourceRow> rows, int width, long stated, ReadOptions options) {
         boolean searches = options.headerLine == null && options.skippedLines == null && !options.noHeader;
-        SourceRow header = searches ? best.header() : null;
-        if (header != null) {
-            TitleSearch.requireTitle(best.rows, best.rows.indexOf(header));
+        SourceRow header = searches ? header(rows, width) : null;
+        if (header == null) {
+            return stated;
         }
-        return new CsvLayout(best.layout.separator, header == null ? firstLine : header.line());
+        TitleSearch.requireTitle(rows, rows.indexOf(header));
+        return header.line();
+    }
+
+    /** Passes rows that fill only the first field, and shorter rows that an empty line separates from the table. May return null. */
+    private static SourceRow header(List<SourceRow> rows, int width) {
+        int tableWidth = rows.stream()
+                .filter(row -> row.values().length == width)
+                .mapToInt(CsvLayout::used)
+                .max()
+                .orElse(1);
+        SourceRow shorter = null;
+        for (SourceRow row : rows) {
+            int used = used(row);
+            if (used >= Math.max(1, tableWidth)) {
+                return shorter != null ? shorter : row;
+            }
+            if (used == 0 && shorter != null && shorter.values().length == width && 2 * used(shorter) > tableWidth) {
+                // This row is rather a header whose last columns are mostly empty.
+                return shorter;
+            } else if (used == 0) {
+                shorter = null;
+            } else if (used > 1 && shorter == null) {
+                shorter = row;
+            }
+        }
+        return null;
     }
 
     /** The first rows of the file, split at one separator. */
@@ -91,34 +118,6 @@ record CsvLayout(char separator, long firstLine) {
 
         int score() {
             return width > 1 ? rowsOfWidth : 0;
-        }
-
-        /** Passes rows that fill only the first field, and shorter rows that an empty line separates from the table. May return null. */
-        SourceRow header() {
-            int tableWidth = rows.stream()
-                    .filter(row -> row.values().length == width)
-                    .mapToInt(CsvLayout::used)
-                    .max()
-                    .orElse(1);
-            SourceRow shorter = null;
-            for (SourceRow row : rows) {
-                int used = used(row);
-                if (used >= Math.max(1, tableWidth)) {
-                    return shorter != null ? shorter : row;
-                }
-                if (used == 0
-                        && shorter != null
-                        && shorter.values().length == width
-                        && 2 * used(shorter) > tableWidth) {
-                    // This row is rather a header whose last columns are mostly empty.
-                    return shorter;
-                } else if (used == 0) {
-                    shorter = null;
-                } else if (used > 1 && shorter == null) {
-                    shorter = row;
-                }
-            }
-            return null;
         }
     }
 

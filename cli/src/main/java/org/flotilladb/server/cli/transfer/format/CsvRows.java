@@ -8,12 +8,10 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.flotilladb.server.cli.common.CliException;
 
 /** Reads the rows of a CSV file. FastCSV splits the fields. Used by one thread at a time. */
@@ -31,8 +29,7 @@ final class CsvRows implements RowSource {
 
     private List<String> names;
     private int requiredFields;
-    private final List<String> skipped = new ArrayList<>();
-    private long skippedRows;
+    private final SkippedLines skipped = new SkippedLines();
     private long firstTrimmedLine;
     private long firstUnguardedLine;
 
@@ -82,13 +79,7 @@ final class CsvRows implements RowSource {
         fields.isHeader = true;
         SourceRow header = nextLine();
         fields.isHeader = false;
-        if (header == null || CsvLayout.used(header) == 0) {
-            throw new CliException("line " + layout.firstLine() + " has no names of columns; choose the header with"
-                    + " --header-line");
-        }
-        names = Arrays.stream(header.values())
-                .map(name -> name == null || name.isBlank() ? null : name.strip())
-                .toList();
+        names = RowSource.namesOf(header, layout.firstLine());
         requiredFields = CsvLayout.used(header);
         firstTrimmedLine = 0;
     }
@@ -109,23 +100,13 @@ final class CsvRows implements RowSource {
                 if (row.line() >= layout.firstLine()) {
                     return row;
                 }
-                noteSkipped(row);
+                skipped.add(row, layout.separator());
             }
             return null;
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } catch (CsvParseException e) {
             throw explained(e);
-        }
-    }
-
-    private void noteSkipped(SourceRow row) {
-        String text = Arrays.stream(row.values(), 0, CsvLayout.used(row))
-                .map(value -> value == null ? "" : value)
-                .collect(Collectors.joining(String.valueOf(layout.separator())));
-        boolean statesSeparator = row.line() == 1 && text.matches("(?i)sep=.?");
-        if (!text.isEmpty() && !statesSeparator && ++skippedRows <= TitleSearch.MAX_TITLE_LINES) {
-            skipped.add("Line " + row.line() + " is skipped: " + SourceRow.shown(text));
         }
     }
 
@@ -150,10 +131,7 @@ final class CsvRows implements RowSource {
 
     @Override
     public List<String> notes() {
-        List<String> notes = new ArrayList<>(skipped);
-        if (skippedRows > skipped.size()) {
-            notes.add((skippedRows - skipped.size()) + " more lines are skipped.");
-        }
+        List<String> notes = skipped.notes();
         if (firstTrimmedLine > 0) {
             notes.add(
                     "Blanks around values are removed, first in line " + firstTrimmedLine + ". --verbatim keeps them.");

@@ -2,6 +2,7 @@ package org.flotilladb.server.cli.transfer.format;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.server.cli.common.UsageException;
 import picocli.CommandLine.Option;
 
 /** The options of {@code import} that replace what it detects about the text of a file. Null: detect it. */
@@ -35,4 +36,18 @@ public final class ReadOptions {
 
     @Option(names = "--verbatim", description = "Keep blanks around values, and apostrophes before formulas.")
     boolean verbatim;
+
+    @Option(names = "--sheet", paramLabel = "NAME", description = "The sheet of a workbook that has several.")
+    String sheet;
+
+    /** The line of the header or of the first row, as far as the options state it. */
+    long firstLine() {
+        if (headerLine != null && (headerLine < 1 || noHeader)) {
+            throw new UsageException("--header-line wants a line from 1, and excludes --no-header");
+        }
+        if (skippedLines != null && (skippedLines < 0 || headerLine != null)) {
+            throw new UsageException("--skip wants a number of lines from 0, and excludes --header-line");
+        }
+        return headerLine != null ? headerLine : skippedLines == null ? 1 : skippedLines + 1L;
+    }
 }

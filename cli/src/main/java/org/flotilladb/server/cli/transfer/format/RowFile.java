@@ -8,6 +8,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.util.Map;
 import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.UsageException;
 
 /** A file whose format, encoding and layout are known. Immutable. */
 public final class RowFile {
@@ -18,10 +19,11 @@ public final class RowFile {
 
     private static final Map<String, String> OTHER_FORMATS = Map.of(
             "PAR1\u0015", PARQUET_ADVICE,
-            "PK\3\4", "this is a ZIP archive or a workbook; unpack it, or save the sheet as CSV",
-            "\u00d0\u00cf\u0011\u00e0", "this is a workbook of Excel; save the sheet as CSV",
+            "PK\3\4", "this is a ZIP archive, or a workbook other than .xlsx; unpack it, or save it as .xlsx or CSV",
+            "\u00d0\u00cf\u0011\u00e0",
+                    "this is a workbook of Excel in the format .xls, or with a password; save it as a plain .xlsx or as CSV",
             "SQLite format 3\0", "this is a database of SQLite; load its .dump with 'flotilla shell URL -f FILE'",
-            "%PDF-", "this is a PDF document; import reads CSV, TSV and JSON Lines",
+            "%PDF-", "this is a PDF document; import reads CSV, TSV, JSON Lines and .xlsx",
             "(\u00b5/\u00fd", "this file is compressed with zstd; decompress it, or use gzip",
             "\u00fd7zXZ", "this file is compressed with xz; decompress it, or use gzip",
             "BZh91AY", "this file is compressed with bzip2; decompress it, or use gzip");
@@ -30,14 +32,26 @@ public final class RowFile {
     private final ReadOptions options;
     private final Charset charset;
 
-    /** Null for JSON. */
+    /** Null unless it is CSV. */
     private final CsvLayout layout;
+
+    /** Null unless it is a workbook. */
+    private final SheetRows.Layout sheet;
 
     private final boolean hasObjectPerLine;
 
     public RowFile(SourceFile file, ReadOptions options) throws IOException {
         this.file = file;
         this.options = options;
+        this.sheet = SheetRows.isWorkbook(file) ? SheetRows.detect(file, options) : null;
+        if (sheet != null) {
+            this.charset = null;
+            this.layout = null;
+            this.hasObjectPerLine = false;
+            return;
+        } else if (options.sheet != null) {
+            throw new UsageException("--sheet is for .xlsx workbooks, and this file is none");
+        }
         rejectOtherFormats();
         this.charset = TextEncoding.of(file, options.encoding);
         String sample = sample();
@@ -85,6 +99,9 @@ public final class RowFile {
     }
 
     public RowSource open() throws IOException {
+        if (sheet != null) {
+            return new SheetRows(file, sheet, options);
+        }
         return layout == null ? new JsonRows(text(), hasObjectPerLine) : new CsvRows(text(), layout, options);
     }
 
@@ -93,12 +110,17 @@ public final class RowFile {
     }
 
     public boolean hasNames() {
-        return layout == null || !options.noHeader;
+        return firstLine() == 0 || !options.noHeader;
+    }
+
+    /** 0 for JSON. */
+    private long firstLine() {
+        return sheet != null ? sheet.firstLine() : layout != null ? layout.firstLine() : 0;
     }
 
     /** The line of the header if it was detected, otherwise 0. */
     public long detectedHeaderLine() {
-        return layout == null || options.noHeader || options.headerLine != null ? 0 : layout.firstLine();
+        return options.noHeader || options.headerLine != null ? 0 : firstLine();
     }
 
     /** Spreadsheets write semicolons in countries whose decimal mark is the comma. */
@@ -108,6 +130,10 @@ public final class RowFile {
 
     /** Describes what was detected, in one line. */
     public String description() {
+        String header = options.noHeader ? ", no header" : ", header in line " + firstLine();
+        if (sheet != null) {
+            return "workbook, sheet " + SourceRow.shown(sheet.sheet()) + header;
+        }
         String text = (layout == null ? "JSON" : "CSV")
                 + (file.isCompressed() ? ", gzip, " : ", ")
                 + charset
@@ -115,7 +141,6 @@ public final class RowFile {
         if (layout == null) {
             return text;
         }
-        return text + ", separator " + (layout.separator() == '\t' ? "tab" : "'" + layout.separator() + "'")
-                + (options.noHeader ? ", no header" : ", header in line " + layout.firstLine());
+        return text + ", separator " + (layout.separator() == '\t' ? "tab" : "'" + layout.separator() + "'") + header;
     }
 }

@@ -2,7 +2,9 @@ package org.flotilladb.server.cli.transfer.format;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import org.flotilladb.server.cli.common.CliException;
 
 /** One pass over the rows of a file. Used by one thread at a time. */
 public interface RowSource extends Closeable {
@@ -15,4 +17,14 @@ public interface RowSource extends Closeable {
 
     /** Describes how the values that were read so far differ from the text of the file. */
     List<String> notes();
+
+    /** @param header null if the line is missing */
+    static List<String> namesOf(SourceRow header, long line) {
+        if (header == null || CsvLayout.used(header) == 0) {
+            throw new CliException("line " + line + " has no names of columns; choose the header with --header-line");
+        }
+        return Arrays.stream(header.values())
+                .map(name -> name == null || name.isBlank() ? null : name.strip())
+                .toList();
+    }
 }

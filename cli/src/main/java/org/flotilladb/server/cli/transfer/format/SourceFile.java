@@ -44,10 +44,11 @@ public final class SourceFile implements Closeable {
 
     /** Copies a pipe or standard input ({@code -}) to a temporary file, because an import reads its file twice. */
     public static SourceFile of(String name) throws IOException {
-        if (name.equals("-")) {
-            return copy(name, System.in);
-        }
-        Path path = Path.of(name);
+        return name.equals("-") ? copy(name, System.in) : of(Path.of(name));
+    }
+
+    public static SourceFile of(Path path) throws IOException {
+        String name = path.toString();
         if (Files.isDirectory(path)) {
             throw new CliException(name + " is a directory; import wants one file");
         }

@@ -22,9 +22,9 @@ public record SourceRow(long line, String[] values, Kind[] kinds, String problem
     public enum Kind {
         /** A field of CSV, which may have any type. */
         FIELD,
-        /** A string of JSON. */
+        /** A string of JSON, or a text in a workbook. */
         STRING,
-        /** A number, true or false of JSON. */
+        /** A number, true or false of JSON or of a workbook. */
         LITERAL,
         /** An object or an array of JSON. */
         NESTED

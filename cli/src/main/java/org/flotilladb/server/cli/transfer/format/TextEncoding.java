@@ -15,8 +15,8 @@ import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
 
 /** Finds the encoding of a file, and checks all its bytes, so that no character is replaced. Stateless. */
-final class TextEncoding {
-    static final Charset WESTERN = Charset.forName("windows-1252");
+public final class TextEncoding {
+    public static final Charset WESTERN = Charset.forName("windows-1252");
 
     private static final int BUFFER_BYTES = 1 << 16;
 
@@ -26,7 +26,7 @@ final class TextEncoding {
     private TextEncoding() {}
 
     /** @param given the value of {@code --encoding}, or null */
-    static Charset of(SourceFile file, String given) throws IOException {
+    public static Charset of(SourceFile file, String given) throws IOException {
         Charset stated = given != null ? named(given) : file.markedEncoding();
         Charset first = stated != null ? stated : StandardCharsets.UTF_8;
         Flaw flaw = firstFlaw(file, first);
@@ -44,7 +44,7 @@ final class TextEncoding {
         return WESTERN;
     }
 
-    private static Charset named(String name) {
+    public static Charset named(String name) {
         try {
             return Charset.forName(name);
         } catch (IllegalArgumentException e) {

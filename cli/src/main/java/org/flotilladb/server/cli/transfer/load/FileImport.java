@@ -1,6 +1,7 @@
 package org.flotilladb.server.cli.transfer.load;
 
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -40,6 +41,7 @@ public final class FileImport implements AutoCloseable {
     private final BackgroundTask<FileSurvey> surveyTask;
 
     private Connection connection;
+    private PrintStream report;
     private BooleanSupplier cancelled;
     private TableName table;
     private FileSurvey survey;
@@ -63,7 +65,9 @@ public final class FileImport implements AutoCloseable {
     }
 
     /** Returns whether all rows were imported. */
-    public boolean run(Connection target, BooleanSupplier isCancelled) throws IOException, SQLException {
+    public boolean run(Connection target, PrintStream reportStream, BooleanSupplier isCancelled)
+            throws IOException, SQLException {
+        report = reportStream;
         cancelled = isCancelled;
         connection = target;
         table = options.table == null
@@ -80,16 +84,17 @@ public final class FileImport implements AutoCloseable {
                     + " --no-header. Nothing was imported.");
         }
         ImportPlan plan = new ImportPlan(connection, table, survey, options);
-        plan.print(System.out);
+        plan.print(report);
         if (options.dryRun) {
-            System.out.println("Nothing was imported (--dry-run).");
+            report.println("Nothing was imported (--dry-run).");
             return true;
         }
         try (ImportJob job = new ImportJob(connection, file.source(), " into " + table, this::beginsWith)) {
             decideOnUnfinishedJob(job, plan);
             loadOrExplain(job, plan);
             ImportCheckpoint end = job.committed();
-            System.out.println("Imported " + ImportJob.rows(end.importedRows()) + " into " + table + ".");
+            report.println("Imported " + ImportJob.rows(end.importedRows()) + " into "
+                    + table.written(new SqlNames(connection)) + ".");
             if (end.rejectedRows() > 0) {
                 System.err.println("flotilla: rejected " + ImportJob.rows(end.rejectedRows()) + "; see "
                         + (options.errors == null ? "the error file of the earlier run" : options.errors));
@@ -137,7 +142,7 @@ public final class FileImport implements AutoCloseable {
             }
             job.start();
             if (job.committed().readRows() > 0) {
-                System.out.println("Continuing job " + job.id() + " after "
+                report.println("Continuing job " + job.id() + " after "
                         + ImportJob.rows(job.committed().readRows()) + ".");
             }
             try {

@@ -36,6 +36,7 @@ final class ImportPlan {
     private final FileSurvey survey;
     private final ImportOptions options;
     private final TableName table;
+    private final SqlNames names;
     private final boolean createsTable;
     private final List<Mapping> mappings = new ArrayList<>();
     private final List<String> notes;
@@ -45,10 +46,11 @@ final class ImportPlan {
         this.survey = survey;
         this.options = options;
         this.table = table;
+        this.names = new SqlNames(connection);
         this.notes = new ArrayList<>(survey.notes());
         this.createsTable = !table.exists(connection);
         if (createsTable) {
-            planNewTable(new SqlNames(connection));
+            planNewTable();
         } else {
             planExistingTable(TableColumn.of(connection, table));
         }
@@ -77,7 +79,7 @@ final class ImportPlan {
         return fields;
     }
 
-    private void planNewTable(SqlNames names) {
+    private void planNewTable() {
         long headerLine = survey.file().detectedHeaderLine();
         if (headerLine > 0 && survey.headerLooksLikeRow()) {
             throw new CliException("line " + headerLine + " looks like a row, not like a header; add --no-header, or"
@@ -212,25 +214,23 @@ final class ImportPlan {
     }
 
     /** Throws if values are ambiguous, before it prints anything. */
-    void print(PrintStream out) {
+    void print(PrintStream out) throws SQLException {
         List<String> remarks = mappings.stream()
                 .map(each -> each.remark + converter(each.field, each.column).notation())
                 .toList();
-        int nameWidth = mappings.stream()
-                .mapToInt(each -> each.column.name().length())
-                .max()
-                .orElseThrow();
+        List<String> written = new ArrayList<>();
+        for (Mapping each : mappings) {
+            written.add(names.written(each.column.name()));
+        }
+        int nameWidth = written.stream().mapToInt(String::length).max().orElseThrow();
         int typeWidth =
                 mappings.stream().mapToInt(each -> each.typeSql.length()).max().orElseThrow();
         out.println("File: " + survey.file().description() + ", " + ImportJob.rows(survey.rows()));
-        out.println((createsTable ? "New table " : "Existing table ") + table + ":");
+        out.println((createsTable ? "New table " : "Existing table ") + table.written(names) + ":");
         for (int i = 0; i < mappings.size(); i++) {
             Mapping each = mappings.get(i);
             String line = String.format(
-                    "  %-" + nameWidth + "s  %-" + typeWidth + "s  %s",
-                    each.column.name(),
-                    each.typeSql,
-                    remarks.get(i));
+                    "  %-" + nameWidth + "s  %-" + typeWidth + "s  %s", written.get(i), each.typeSql, remarks.get(i));
             out.println(SourceRow.printable(line).stripTrailing());
         }
         notes.forEach(out::println);

@@ -75,6 +75,11 @@ public record TableName(String schema, String name) {
         }
     }
 
+    /** Like {@link #toString}, with the quotes that a statement needs. */
+    public String written(SqlNames names) throws SQLException {
+        return (toString().equals(name) ? "" : names.written(schema) + ".") + names.written(name);
+    }
+
     public String sql() {
         return SqlNames.quoted(schema) + "." + SqlNames.quoted(name);
     }

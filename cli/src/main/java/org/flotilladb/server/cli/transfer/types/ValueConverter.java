@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntPredicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
@@ -38,6 +39,8 @@ public final class ValueConverter {
         JSON,
         ARRAY,
         ROW,
+        /** The database converts the text, and would round its fraction of a second. */
+        WITH_SECONDS,
         /** The database converts the text. */
         OTHER
     }
@@ -46,6 +49,9 @@ public final class ValueConverter {
 
     /** Dates of ISO 8601 that only the database reads: 20240131, and years before 0 or after 9999. */
     private static final Pattern RARE_ISO_DATE = Pattern.compile("\\d{8}|(-\\d{4,9}|\\+?\\d{5,9})-\\d\\d-\\d\\d.*");
+
+    /** Without trailing zeros. The points of a time like 08.15.00 are followed by further points. */
+    private static final Pattern SECOND_FRACTION = Pattern.compile("[.,](\\d*[1-9])0*+(?![\\d.])");
 
     private final TableColumn column;
     private final Target target;
@@ -102,6 +108,7 @@ public final class ValueConverter {
             case "TIMESTAMP WITH TIME ZONE" -> Target.TIMESTAMP_WITH_ZONE;
             case "BINARY", "BINARY VARYING", "BINARY LARGE OBJECT", "JAVA_OBJECT" -> Target.BINARY;
             case "BOOLEAN", "DATE", "TIME", "TIMESTAMP", "JSON", "ARRAY", "ROW" -> Target.valueOf(type);
+            case "TIME WITH TIME ZONE", "INTERVAL" -> Target.WITH_SECONDS;
             default -> Target.OTHER;
         };
     }
@@ -125,6 +132,7 @@ public final class ValueConverter {
             case BINARY -> bytes(text);
             case JSON -> json(value, kind);
             case OTHER -> value.isEmpty() && !column.type().equals("ENUM") ? null : value;
+            case WITH_SECONDS -> text.isEmpty() ? null : unrounded(text);
             default -> text.isEmpty() ? null : parse(text, kind == SourceRow.Kind.LITERAL ? '.' : decimalMark);
         };
     }
@@ -222,7 +230,7 @@ public final class ValueConverter {
         if (value == null
                 && target != Target.TIME
                 && RARE_ISO_DATE.matcher(text).matches()) {
-            return text;
+            return unrounded(text);
         }
         if (value == null || (value instanceof LocalTime) != (target == Target.TIME)) {
             String example = target == Target.TIME ? "time like 13:45:00" : "date like 2024-01-31";
@@ -245,6 +253,14 @@ public final class ValueConverter {
             throw new InvalidValueException(text, "would be rounded to " + column.scale() + " decimal places");
         }
         return value;
+    }
+
+    private String unrounded(String text) {
+        Matcher fraction = SECOND_FRACTION.matcher(text);
+        if (fraction.find() && fraction.group(1).length() > column.scale()) {
+            throw new InvalidValueException(text, "would be rounded to " + column.scale() + " decimal places");
+        }
+        return text;
     }
 
     private static byte[] bytes(String text) {

@@ -131,7 +131,7 @@ class RowFileTest {
         assertRejected("t.csv", "a\n\u00c3\u00a9\n\u00e9\n", "line 3 has bytes that are not UTF-8");
         assertRejected("t.csv", "a\n\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0\n", "--encoding windows-1251");
         assertRejected("t.csv", " \n", "the file is empty");
-        assertRejected("t.xlsx", "PK\3\4", "save the sheet as CSV");
+        assertRejected("t.xlsx", "PK\3\4", "is cut off or damaged");
         assertRejected("t.parquet", "PAR1\u0015", "does not read or write Parquet");
         assertRejected("t.jsonl", "{\"a\":1,\"a\":2}", "the key 'a' occurs twice");
     }

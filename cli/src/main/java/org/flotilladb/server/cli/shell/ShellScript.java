@@ -1,0 +1,169 @@
+package org.flotilladb.server.cli.shell;
+
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.FileInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.PushbackInputStream;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.zip.ZipException;
+import org.flotilladb.server.cli.common.CliException;
+import org.flotilladb.server.cli.common.UsageException;
+import org.flotilladb.server.cli.dump.syntax.DumpDialect;
+import org.flotilladb.server.cli.transfer.format.SourceFile;
+import org.flotilladb.server.cli.transfer.format.TextEncoding;
+
+/**
+ * The text of a script: an argument, a file or a pipe. A file may have gzip and the encodings that an import detects, and all its bytes are
+ * checked before its first statement runs. Used by one thread.
+ */
+public final class ShellScript implements Closeable {
+    /** The first bytes of gzip, UTF-16 and UTF-32. No text in UTF-8 begins with one of them. */
+    private static final Set<Integer> MARKS = Set.of(0x1f, 0xff, 0xfe, 0);
+
+    private final String name;
+    private final Path path;
+    private final String encoding;
+
+    /** The first bytes show whether the script is a dump of another database. A pipe cannot be read again for them. */
+    private final ByteArrayOutputStream start = new ByteArrayOutputStream();
+
+    private InputStream pipe;
+    private SourceFile file;
+    private Reader text;
+    private Charset charset;
+
+    private ShellScript(String name, Path path, String encoding) {
+        this.name = name;
+        this.path = path;
+        this.encoding = encoding;
+    }
+
+    public static ShellScript ofText(String sql) {
+        ShellScript script = new ShellScript(null, null, null);
+        script.text = new StringReader(sql);
+        return script;
+    }
+
+    /** @param encoding null to detect it */
+    public static ShellScript ofPipe(InputStream in, String name, String encoding) {
+        ShellScript script = new ShellScript(name, null, encoding);
+        script.pipe = in;
+        return script;
+    }
+
+    /** @param encoding null to detect it */
+    public static ShellScript ofFile(Path path, String encoding) throws IOException {
+        if (Files.isDirectory(path)) {
+            throw new CliException(path + " is a directory, and not a file with SQL statements");
+        }
+        ShellScript script = new ShellScript(path.toString(), path, encoding);
+        if (Files.exists(path) && !Files.isRegularFile(path)) {
+            script.pipe = new FileInputStream(path.toFile());
+        } else {
+            script.open(SourceFile.of(path));
+        }
+        return script;
+    }
+
+    private void open(SourceFile whole) throws IOException {
+        file = whole;
+        try {
+            start.writeBytes(file.head().getBytes(StandardCharsets.ISO_8859_1));
+            charset = TextEncoding.of(file, encoding);
+        } catch (EOFException | ZipException e) {
+            throw SourceFile.damaged(name, e);
+        } catch (UsageException e) {
+            throw e;
+        } catch (CliException e) {
+            throw new CliException(dialectAdvice().orElse(name + ": " + e.getMessage()), e);
+        }
+        text = decoded(file.open());
+    }
+
+    private Reader decoded(InputStream bytes) {
+        // The default decoder would replace invalid bytes.
+        return new BufferedReader(new InputStreamReader(bytes, charset.newDecoder()));
+    }
+
+    /** Waits for the first byte of a pipe. Its statements run as they arrive, unless it has one of the marks. */
+    Reader text() throws IOException {
+        if (text == null) {
+            PushbackInputStream in = new PushbackInputStream(pipe);
+            int first = in.read();
+            if (first >= 0) {
+                in.unread(first);
+            }
+            if (MARKS.contains(first)) {
+                open(SourceFile.copy(name, in));
+            } else {
+                charset = encoding == null ? StandardCharsets.UTF_8 : TextEncoding.named(encoding);
+                text = decoded(new RecordedStart(in));
+            }
+        }
+        return text;
+    }
+
+    /** The name in error messages; null for an argument. */
+    String name() {
+        return name;
+    }
+
+    /** Null unless it is a file. */
+    Path path() {
+        return path;
+    }
+
+    /** Says so if the encoding is a guess. */
+    Optional<String> assumption() {
+        return Optional.of(
+                        name + " is not in UTF-8, so it is read as " + charset + "; --encoding names another encoding")
+                .filter(warning -> encoding == null && TextEncoding.WESTERN.equals(charset));
+    }
+
+    /** Returns how to load the script, if what was read of it is a dump of another database. */
+    public Optional<String> dialectAdvice() {
+        return DumpDialect.recognize(start.toString(StandardCharsets.UTF_8)).map(found -> found.advice(name));
+    }
+
+    CliException undecodable(CharacterCodingException cause) {
+        return new CliException(
+                dialectAdvice().orElse(name + " is not in " + charset + "; name its encoding with --encoding"), cause);
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (SourceFile copy = file;
+                InputStream ownPipe = path == null ? null : pipe) {
+            if (copy != null && text != null) {
+                text.close();
+            }
+        }
+    }
+
+    private final class RecordedStart extends FilterInputStream {
+        RecordedStart(InputStream in) {
+            super(in);
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            int count = in.read(buffer, offset, length);
+            start.write(buffer, offset, Math.max(0, Math.min(count, SourceFile.HEAD_BYTES - start.size())));
+            return count;
+        }
+    }
+}
