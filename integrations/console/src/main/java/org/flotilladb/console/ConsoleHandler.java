@@ -103,7 +103,7 @@ final class ConsoleHandler implements ConsoleProvider.Pages {
                 return login.monitor().health();
             }
             case "query" -> {
-                return login.monitor().query(field.apply("name"), field.apply("argument"));
+                return login.monitor(field.apply("database")).query(field.apply("name"), field.apply("argument"));
             }
             case "run" -> {
                 return login.editor(tab)

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** A user in a database, with one connection for the views and one for the editor of each browser tab. Safe for use by many threads. */
 final class ConsoleLogin implements AutoCloseable {
@@ -18,13 +19,16 @@ final class ConsoleLogin implements AutoCloseable {
 
     private final LoginConnector source;
     private final MonitorConnection monitor;
+    private final OtherDatabases others;
     private final Map<String, EditorConnection> editors = new ConcurrentHashMap<>();
     private boolean closed;
 
-    ConsoleLogin(String database, boolean isShared, LoginConnector source) throws SQLException {
+    /** @param connectors by the name of a database; an empty name means that of the console's URL */
+    ConsoleLogin(String database, boolean isShared, Function<String, LoginConnector> connectors) throws SQLException {
         this.database = database;
         this.isShared = isShared;
-        this.source = source;
+        this.source = connectors.apply(database);
+        this.others = new OtherDatabases(connectors);
         monitor = new MonitorConnection(source);
     }
 
@@ -34,6 +38,11 @@ final class ConsoleLogin implements AutoCloseable {
 
     MonitorConnection monitor() {
         return monitor;
+    }
+
+    /** @param name empty for the database of this login */
+    MonitorConnection monitor(String name) throws SQLException {
+        return name.isEmpty() ? monitor : others.monitor(name);
     }
 
     synchronized EditorConnection editor(String tab) {
@@ -77,5 +86,6 @@ final class ConsoleLogin implements AutoCloseable {
         }
         editors.keySet().forEach(this::closeEditor);
         monitor.close();
+        others.close();
     }
 }

@@ -2,6 +2,7 @@ package org.flotilladb.console;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
@@ -37,35 +38,13 @@ final class ConsoleLogins implements AutoCloseable {
 
     /** Pages without user and password share a login. So a new page needs no connection, which a cluster without a majority refuses. */
     ConsoleLogin logIn(String database, String user, String password) throws SQLException {
-        // The name becomes part of a URL, in which a setting such as INIT could follow it.
-        if (!database.matches("[\\p{L}\\p{N}_.-]{0,256}")) {
-            throw new RefusedRequest(
-                    400, "The name of the database may contain only letters, digits, '_', '.' and '-'.");
-        }
         boolean isShared = user.isEmpty() && password.isEmpty();
         for (ConsoleLogin login : logins) {
             if (isShared && login.isShared && login.database.equals(database)) {
                 return login;
             }
         }
-        ConsoleLogin login = new ConsoleLogin(database, isShared, () -> {
-            Properties properties = new Properties();
-            if (!isShared) {
-                properties.setProperty("user", user);
-                properties.setProperty("password", password);
-            }
-            try {
-                return connector.connect(database, properties);
-            } catch (SQLException e) {
-                throw e.getErrorCode() != NO_SUCH_DATABASE
-                        ? e
-                        : new SQLException(
-                                "There is no such database. Name another one, or create it with a first connection, for example of ./flotilla shell.",
-                                e.getSQLState(),
-                                e.getErrorCode(),
-                                e);
-            }
-        });
+        ConsoleLogin login = new ConsoleLogin(database, isShared, name -> () -> connect(name, user, password));
         logins.add(login);
         if (sweeper.isShutdown()) {
             remove(login);
@@ -76,6 +55,30 @@ final class ConsoleLogins implements AutoCloseable {
                     .ifPresent(this::remove);
         }
         return login;
+    }
+
+    private Connection connect(String database, String user, String password) throws SQLException {
+        // The name becomes part of a URL, in which a setting such as INIT could follow it.
+        if (!database.matches("[\\p{L}\\p{N}_.-]{0,256}")) {
+            throw new RefusedRequest(
+                    400, "The name of the database may contain only letters, digits, '_', '.' and '-'.");
+        }
+        Properties properties = new Properties();
+        if (!user.isEmpty() || !password.isEmpty()) {
+            properties.setProperty("user", user);
+            properties.setProperty("password", password);
+        }
+        try {
+            return connector.connect(database, properties);
+        } catch (SQLException e) {
+            throw e.getErrorCode() != NO_SUCH_DATABASE
+                    ? e
+                    : new SQLException(
+                            "There is no such database. Name another one, or create it with a first connection, for example of ./flotilla shell.",
+                            e.getSQLState(),
+                            e.getErrorCode(),
+                            e);
+        }
     }
 
     ConsoleLogin find(String key) {

@@ -61,6 +61,9 @@ final class EditorConnection implements AutoCloseable {
     }
 
     private static List<String> split(String script) {
+        SqlScanner.unclosed(script, 1).ifPresent(problem -> {
+            throw new RefusedRequest(400, "Nothing has run, because " + problem + ".");
+        });
         String code = SqlScanner.code(script) + ";";
         List<String> statements = new ArrayList<>();
         for (int start = 0, end; start < code.length(); start = end + 1) {

@@ -26,6 +26,13 @@ final class MonitorConnection implements AutoCloseable {
                     "replication",
                     "SELECT COUNT(*) AS REGIONS, COUNT(LEADER_STORE) AS LED,"
                             + " COUNT(CASE WHEN DOWN_PEERS <> '' THEN 1 END) AS DEGRADED FROM FLOTILLA.REGIONS"),
+            Map.entry(
+                    "otherDatabases",
+                    "SELECT DATABASE_NAME FROM FLOTILLA.DATABASES WHERE UPPER(DATABASE_NAME) <> UPPER(CURRENT_CATALOG)"),
+            Map.entry(
+                    "idleHolders",
+                    "SELECT * FROM FLOTILLA.SESSIONS WHERE STATE = 'IDLE IN TRANSACTION' AND TRANSACTION_MS >= 2000"
+                            + " AND SESSION_ID IN (SELECT HOLDER FROM FLOTILLA.LOCKS) ORDER BY TRANSACTION_MS DESC FETCH FIRST 5 ROWS ONLY"),
             Map.entry("tables", "SELECT * FROM FLOTILLA.TABLES"),
             Map.entry("regionsOfTable", "SELECT REGION_ID FROM FLOTILLA_REGIONS(?)"),
             Map.entry("sessions", "SELECT * FROM FLOTILLA.SESSIONS WHERE IS_CURRENT IS NOT TRUE ORDER BY SESSION_ID"),

@@ -3,6 +3,7 @@ package org.flotilladb.console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.sql.Array;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
@@ -10,8 +11,10 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the results of one response, within its limits. Values become text, because JavaScript would round numbers. Used by one thread. */
@@ -67,7 +70,8 @@ final class ResultReader {
             case Types.BINARY, Types.VARBINARY, Types.LONGVARBINARY, Types.BLOB, Types.JAVA_OBJECT ->
                 name.equals("UUID") ? "text" : "binary";
             case Types.CLOB, Types.NCLOB -> "clob";
-            default -> "text";
+            case Types.ARRAY -> "list";
+            default -> name.startsWith("ROW(") ? "list" : "text";
         };
     }
 
@@ -84,10 +88,41 @@ final class ResultReader {
                     return in == null ? null : beginning(in);
                 }
             }
-            return result.getString(column);
+            return kind.equals("list") ? list(result, column) : result.getString(column);
         } catch (IOException e) {
             throw new SQLException("Column " + column + " cannot be read: " + e.getMessage(), e);
         }
+    }
+
+    /** Returns an array or a row as JSON. The text of H2 does not keep ['a, b'] apart from ['a', 'b']. */
+    private static @Nullable String list(ResultSet result, int column) throws SQLException {
+        boolean isArray = result.getMetaData().getColumnType(column) == Types.ARRAY;
+        Array array = isArray ? result.getArray(column) : null;
+        try (ResultSet parts = array != null ? array.getResultSet() : result.getObject(column, ResultSet.class)) {
+            if (parts == null) {
+                return null;
+            }
+            ResultSetMetaData meta = parts.getMetaData();
+            // The result of an array has a row for each element, and its index in the first column.
+            int first = isArray ? 2 : 1;
+            StringJoiner json = new StringJoiner(", ", "[", "]");
+            while (json.length() <= MAX_CELL_CHARS && parts.next()) {
+                for (int i = first; i <= meta.getColumnCount(); i++) {
+                    String kind = kind(meta.getColumnType(i), meta.getColumnTypeName(i));
+                    json.add(element(value(parts, i, kind), kind));
+                }
+            }
+            return json.toString();
+        }
+    }
+
+    private static String element(@Nullable String value, String kind) {
+        if (value == null || kind.equals("boolean")) {
+            return String.valueOf(value).toLowerCase(Locale.ROOT);
+        }
+        // JSON has no numbers for NaN and Infinity.
+        boolean isNumber = kind.equals("number") && Character.isDigit(value.charAt(value.length() - 1));
+        return isNumber || kind.equals("list") ? value : JsonEncoder.of(value);
     }
 
     private static String beginning(Reader in) throws IOException {

@@ -42,13 +42,13 @@ function typed(text, column) {
 }
 
 /** Returns the rows of a fixed query as objects. Their keys are in upper case, whatever the case of the database is. */
-export async function query(name, argument = '') {
-  const { columns, rows, hasMore } = await call('query', { name, argument });
+export async function query(name, argument = '', database = '') {
+  const { columns, rows, hasMore } = await call('query', { name, argument, database });
   const objects = rows.map(row => Object.fromEntries(columns.map((column, i) => [column.name.toUpperCase(), typed(row[i], column)])));
   return Object.assign(objects, { hasMore });
 }
 
 /** Like `query`, but a failure gives no rows and an `error`, so that the rest of a view remains. */
-export const attempt = (name, argument) => query(name, argument).catch(error => Object.assign([], { error }));
+export const attempt = (name, argument, database) => query(name, argument, database).catch(error => Object.assign([], { error }));
 
 export const lacksRights = error => ['90040', '90096', '42501'].includes(error?.state);

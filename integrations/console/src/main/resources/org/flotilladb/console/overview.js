@@ -8,7 +8,10 @@ import { findings } from './verdict.js';
 const verdict = element('div');
 const lists = element('div.stack');
 const data = {};
-let health;
+let health, others;
+
+/** The queries whose rows belong to one database. */
+const OF_DATABASE = ['sessions', 'idleHolders', 'jobs'];
 
 function state({ address, store }) {
   if (health.isUnknown) return badge('Unknown');
@@ -33,7 +36,7 @@ function nodeTable() {
 }
 
 function render() {
-  const found = findings(health, data);
+  const found = findings(health, data, others);
   show(verdict, element('section.verdict.' + found[0].level, { role: 'status' }, found.map(({ sentence, remedy, view }, i) => element('div',
     element(i ? 'h2' : 'h1', sentence), element('p', remedy, ' ', view && element('a', { href: '#' + view }, `Open ${view}`))))));
   show(lists, health && card('Nodes', nodeTable()), data.instances && !health?.problem && card('Instances', table(data.instances, 'No instance has answered.', [
@@ -55,10 +58,17 @@ export const overview = {
   },
   async refresh(instances) {
     data.instances = instances;
-    for (const name of ['stores', 'replication', 'sessions', 'backups', 'jobs']) {
+    for (const name of ['stores', 'replication', 'backups', 'otherDatabases', ...OF_DATABASE]) {
       if (!overview.root.isConnected) return;
       data[name] = await attempt(name);
     }
+    const found = new Map();
+    for (const { DATABASE_NAME } of data.otherDatabases) {
+      if (!overview.root.isConnected) return;
+      found.set(DATABASE_NAME, {});
+      for (const name of ['instances', ...OF_DATABASE]) found.get(DATABASE_NAME)[name] = await attempt(name, '', DATABASE_NAME);
+    }
+    others = found;
     render();
   },
 };

@@ -17,8 +17,13 @@ function csv({ columns, rows }) {
 
 /** Numbers are copied as text, so that none is rounded. Columns with the same name get a number. */
 function json({ columns, rows }) {
-  const names = columns.map(({ name }, i) => JSON.stringify(columns.findIndex(each => each.name === name) < i ? `${name}_${i + 1}` : name));
-  const member = (value, i) => `${names[i]}: ` + (value === null || isNumber(value, columns[i]) ? value
+  const names = columns.map(column => column.name);
+  names.forEach((name, i) => {
+    const isRepeated = names.indexOf(name) < i;
+    for (let number = i + 1; isRepeated && names.indexOf(names[i]) !== names.lastIndexOf(names[i]); number++) names[i] = `${name}_${number}`;
+  });
+  const isWholeList = (value, column) => column.kind === 'list' && value.endsWith(']');
+  const member = (value, i) => `${JSON.stringify(names[i])}: ` + (value === null || isNumber(value, columns[i]) || isWholeList(value, columns[i]) ? value
     : columns[i].kind === 'boolean' ? value.toLowerCase() : JSON.stringify(value));
   return `[\n${rows.map(row => `  {${row.map(member).join(', ')}}`).join(',\n')}\n]\n`;
 }

@@ -22,7 +22,11 @@ function* nodeFindings(health, { stores = [], replication = [] }) {
   }
 }
 
-function* workFindings({ instances = [], sessions = [], backups = [], jobs = [] }) {
+function* workFindings({ instances = [], sessions = [], idleHolders = [], backups = [], jobs = [] }) {
+  for (const session of idleHolders) {
+    yield warning(`Session ${session.SESSION_ID} holds locks and runs no statement. Its transaction is ${duration(session.TRANSACTION_MS)} old.`,
+      `It belongs to ${session.INSTANCE}, which may have forgotten a commit. Writers of its rows fail until it ends.`, 'sessions');
+  }
   const waiting = sessions.filter(session => session.STATE === 'WAITING' && session.STATEMENT_MS >= LONG_WAIT_MS);
   if (waiting.length) {
     yield warning(`${plural(waiting.length, 'session')} ${waiting.length === 1 ? 'waits' : 'wait'} for a lock, for up to ${duration(Math.max(...waiting.map(each => each.STATEMENT_MS)))}.`,
@@ -39,22 +43,32 @@ function* workFindings({ instances = [], sessions = [], backups = [], jobs = [] 
   }
 }
 
-/** Returns the findings, the most urgent first. There is always one. `data` has the rows of the queries that have ended. */
-export function findings(health, data) {
+const errorOf = data => Object.values(data).map(rows => rows.error).find(each => each && !lacksRights(each));
+
+/** The views show only the database of the login, so these findings have no link. */
+function* otherFindings(others = []) {
+  for (const [name, data] of others) {
+    for (const { sentence, remedy } of workFindings(data)) yield warning(`Database ${name}: ${sentence}`, `${remedy} Open the console for ${name} to see more.`);
+  }
+}
+
+/** Returns the findings, the most urgent first. There is always one. `data` has the rows of the queries that have ended, `others` those of each other database. */
+export function findings(health, data, others) {
   if (health?.problem) {
     return [{ level: 'bad', sentence: health.isUnknown ? 'The state of the database is unknown.' : 'The database serves no statements.', remedy: health.problem }];
   }
-  const found = health ? [...nodeFindings(health, data), ...workFindings(data)] : [];
-  const error = Object.values(data).map(rows => rows.error).find(each => each && !lacksRights(each));
+  const found = health ? [...nodeFindings(health, data), ...workFindings(data), ...otherFindings(others)] : [];
+  const error = errorOf(data);
   if (error) found.push(warning('A query of the console has failed.', error.message));
   if (found.length) return found;
-  if (!health || !data.jobs) return [{ level: 'pending', sentence: 'Asking the nodes …', remedy: '' }];
+  if (!health || !others) return [{ level: 'pending', sentence: 'Asking the nodes …', remedy: '' }];
   const nodes = health.nodes.length === 1 ? 'the node answers' : `all ${count(health.nodes.length)} nodes answer`;
+  const unchecked = [...others].filter(([, each]) => errorOf(each)).map(([name, each]) => ` · ${name} is not checked: ${errorOf(each).message}`);
   return [{
     level: 'good',
     sentence: `All is well: ${nodes}, and the database serves.`,
-    remedy: data.replication.error ? 'Only administrators see disks, replicas, jobs and backups, so these are not checked.'
+    remedy: data.replication.error ? 'Only administrators see disks, replicas, jobs and backups, and the other databases, so these are not checked.'
       : `${plural(data.replication[0].REGIONS, 'Region')} · ${plural(data.instances.length, 'instance')} · ${plural(data.sessions.length, 'session')}`
-        + (data.backups.length ? '' : ' · no backup schedule'),
+        + (data.backups.length ? '' : ' · no backup schedule') + (others.size ? ` · ${plural(others.size + 1, 'database')}` : '') + unchecked.join(''),
   }];
 }

@@ -124,6 +124,11 @@ class ConsolePageTest {
                 "\"<img src=x>\",\"N\"\r\n\"<script>alert(1)</script>\",9007199254740993\r\n\"'=1+\"\"1\"\"\",-5\r\n",
                 save("Save CSV", "result.csv"));
         assertTrue(save("Save JSON", "result.json").contains("\"N\": 9007199254740993}"));
+        Files.delete(folder.resolve("result.json"));
+        browser.run("SELECT ARRAY['a, b'] a, ARRAY['a', 'b'] a, 3 a_2");
+        browser.awaitText("A_2");
+        assertTrue(
+                save("Save JSON", "result.json").contains("{\"A\": [\"a, b\"], \"A_3\": [\"a\", \"b\"], \"A_2\": 3}"));
 
         browser.run("SELECT X AS id, 'Row ' || X AS label, X / 8.0 AS eighth FROM SYSTEM_RANGE(1, 1000000)");
         browser.awaitText("The first 1,000 rows");
@@ -188,6 +193,33 @@ class ConsolePageTest {
         browser.click("Log out");
         logIn("ann", "wrong");
         browser.await("//p[@class = 'error']");
+    }
+
+    @Test
+    void overviewNamesIdleLockHoldersOfEachDatabase() throws Exception {
+        String address = ReservedPorts.address();
+        String url = "jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + address;
+        List<Connection> holders = new ArrayList<>();
+        for (String database : List.of("main", "shop")) {
+            holders.add(keep(keep(new FlotillaDataSource(url + ";DATABASE=" + database, "", ""))
+                    .getConnection()));
+        }
+        keep(keep(new FlotillaDataSource(url + ";DATABASE=vault", "ann", "secret"))
+                .getConnection());
+        browser.open(keep(new ConsoleServer(
+                        new InetSocketAddress("127.0.0.1", 0),
+                        (database, login) ->
+                                DriverManager.getConnection("jdbc:flotilla://" + address + "/" + database, login)))
+                .address());
+        browser.awaitText("3 databases · vault is not checked");
+        browser.picture("databases");
+
+        for (Connection holder : holders) {
+            holder.createStatement().execute("CREATE TABLE t (id INT PRIMARY KEY); BEGIN; INSERT INTO t VALUES 1");
+        }
+        browser.await("//h1[starts-with(., 'Session') and contains(., 'holds locks and runs no statement')]");
+        browser.awaitText("Database shop: Session");
+        browser.picture("idle-holders");
     }
 
     @Test

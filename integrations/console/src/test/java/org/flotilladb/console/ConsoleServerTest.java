@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -137,5 +138,22 @@ class ConsoleServerTest {
     @Test
     void jsonEscapesQuotesAndControlCharacters() {
         assertEquals("[\"\\\"\\\\\\u000a\\u001f\",[],1]", JsonEncoder.of(List.of("\"\\\n\037", List.of(), 1)));
+    }
+
+    @Test
+    void editorRunsNothingOfAScriptWithAnOpenComment() throws IOException {
+        String ann = logIn("ann", "secret");
+        String refusal = assertStatus(400, call("run", ann, "tab=1&sql=DROP TABLE t;%0A/* a/*.csv */ SELECT 1"));
+        assertTrue(refusal.contains("the comment that begins in line 2 is not closed"), refusal);
+        assertFalse(assertStatus(200, call("run", ann, "tab=1&sql=TABLE t")).contains("error"));
+    }
+
+    @Test
+    void arraysAndRowsKeepTheirElementsApart() throws IOException {
+        String sql =
+                "SELECT ARRAY['a, b'], ARRAY['a', NULL, 'null'], ROW(1.50, TRUE, ARRAY[X'01']), CAST(NULL AS INT ARRAY)";
+        String response = call("run", logIn("ann", "secret"), "tab=1&sql=" + sql);
+        List<String> row = Arrays.asList("[\"a, b\"]", "[\"a\", null, \"null\"]", "[1.50, true, [\"01\"]]", null);
+        assertTrue(response.contains(JsonEncoder.of(row)), response);
     }
 }
