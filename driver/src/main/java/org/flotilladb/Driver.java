@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.Properties;
 import java.util.logging.Logger;
 import org.flotilladb.driver.DatabaseAccess;
-import org.flotilladb.driver.ExposedRegistration;
+import org.flotilladb.driver.DialectRegistration;
 import org.flotilladb.driver.jdbc.DriverVersion;
 
 /** The JDBC driver. It registers itself with {@link DriverManager} when the class is loaded. */
@@ -18,7 +18,7 @@ public final class Driver implements java.sql.Driver {
         } catch (SQLException e) {
             throw new ExceptionInInitializerError(e);
         }
-        ExposedRegistration.register();
+        DialectRegistration.register();
     }
 
     @Override

@@ -14,7 +14,7 @@ import javax.sql.PooledConnection;
 import javax.sql.XADataSource;
 import org.flotilladb.driver.DataSourceNodes;
 import org.flotilladb.driver.DatabaseAccess;
-import org.flotilladb.driver.ExposedRegistration;
+import org.flotilladb.driver.DialectRegistration;
 import org.flotilladb.driver.NodeStarter;
 import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
 
@@ -27,7 +27,7 @@ import org.flotilladb.driver.jdbc.FlotillaPooledConnection;
  */
 public final class FlotillaDataSource implements DataSource, ConnectionPoolDataSource, AutoCloseable {
     static {
-        ExposedRegistration.register();
+        DialectRegistration.register();
     }
 
     private final Properties settings = new Properties();
