@@ -22,7 +22,9 @@ final class NodeLifecycle implements SmartLifecycle {
     public void start() {
         // A lazy bean may belong to another database, which need not run. Only the property says that one is ours.
         Environment environment = beans.getBeanProvider(Environment.class).getIfUnique();
-        if (environment != null && NodeStarter.isForNode(environment.getProperty("spring.datasource.url"))) {
+        // Unlike getProperty(), this accepts placeholders that only production sets.
+        String url = environment == null ? "" : environment.resolvePlaceholders("${spring.datasource.url:}");
+        if (NodeStarter.isForNode(url)) {
             beans.getBeanProvider(DataSource.class).getIfUnique();
         }
         for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {

@@ -48,7 +48,7 @@ class BootDefaultsTest {
     @Test
     void startCreatesOnlyTheLazyDataSourceOfANode() {
         assertEquals(List.of("main"), createdAtStart("jdbc:flotilla:node:data"));
-        assertEquals(List.of(), createdAtStart("jdbc:postgresql://localhost/x"));
+        assertEquals(List.of(), createdAtStart("jdbc:postgresql://${UNSET}/x"));
     }
 
     private static List<String> createdAtStart(String url) {
