@@ -22,7 +22,7 @@ final class ForeignSettings {
             """.strip().split("\\s+"));
 
     private static final String USERS = "the database stores its users and passwords";
-    private static final String READERS = "connect as a user who has only the right to SELECT";
+    private static final String READERS = "connect as a user with only the right to SELECT";
 
     /** What to do instead. */
     static final Map<String, String> REFUSED = Map.ofEntries(

@@ -450,6 +450,15 @@ class StatementContractTest {
     }
 
     @Test
+    void userCannotSwitchOffForeignKeysByItsUrl() throws SQLException {
+        statement.execute("CREATE USER ann PASSWORD 'plain'");
+        assertThrows(
+                SQLException.class,
+                () -> DriverManager.getConnection(url + ";REFERENTIAL_INTEGRITY=FALSE", "ann", "plain"));
+        DriverManager.getConnection(url, "ann", "plain").close();
+    }
+
+    @Test
     void preparedStatementShowsItsTextAndParameters() throws SQLException {
         String sql = "INSERT INTO t (id, v) VALUES (?, ?)";
         try (PreparedStatement insert = connection.prepareStatement(sql)) {

@@ -163,8 +163,11 @@ class ProgramRunTest {
         try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
             SessionLocal session =
                     (SessionLocal) h2.unwrap(JdbcConnection.class).getSession();
-            ResultRows rows =
-                    new ResultRows(session, new OnePosition(null, result.toBytes()), key -> new OnePosition(key, null));
+            ResultRows rows = new ResultRows(
+                    session,
+                    new OnePosition(null, result.toBytes()),
+                    key -> new OnePosition(key, null),
+                    isPartial -> {});
 
             assertArrayEquals(row(1, "plain"), rows.next().value());
             assertNull(rows.next());
