@@ -144,7 +144,9 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     private void dispatch(HttpRequest request) {
         String path;
         try {
-            path = Objects.requireNonNullElse(URI.create(request.uri()).getPath(), "");
+            // No page reads the query, and monitors do not always encode theirs.
+            path = Objects.requireNonNullElse(
+                    URI.create(request.uri().split("\\?", 2)[0]).getPath(), "");
         } catch (IllegalArgumentException e) {
             refuse(WebResponse.text(400, "The path of the request is not valid."));
             return;

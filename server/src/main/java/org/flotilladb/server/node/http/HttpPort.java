@@ -93,10 +93,11 @@ public final class HttpPort implements AutoCloseable {
                     : CompletableFuture.completedFuture(WebResponse.text(
                             404, "There is no such page: ask for " + String.join(" or ", pages.keySet()) + "."));
         }
-        return List.of("GET", "HEAD").contains(request.method())
+        // The health checks of HAProxy use OPTIONS by default.
+        return List.of("GET", "HEAD", "OPTIONS").contains(request.method())
                 ? page.get()
                 : CompletableFuture.completedFuture(
-                        WebResponse.text(405, "Use GET or HEAD.").withHeader("Allow", "GET, HEAD"));
+                        WebResponse.text(405, "Use GET or HEAD.").withHeader("Allow", "GET, HEAD, OPTIONS"));
     }
 
     /** Closes all connections, and returns when the port is free. */

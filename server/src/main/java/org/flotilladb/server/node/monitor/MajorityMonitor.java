@@ -25,7 +25,9 @@ public final class MajorityMonitor implements AutoCloseable {
      * earlier.
      */
     private static final int MAX_MISSED_CHECKS = 5;
-    /** Longer than an election, which takes a second or two. */
+
+    private static final long ELECTION_MS = 2000;
+    /** Much longer than an election. */
     private static final long MAX_SILENT_MS = 20_000;
 
     private final Scheduler scheduler;
@@ -126,12 +128,17 @@ public final class MajorityMonitor implements AutoCloseable {
     private void reportMissing(Found found) {
         found.reasons().forEach((address, reason) -> {
             if (missed.get(address) >= MAX_MISSED_CHECKS && reported.add(address)) {
-                log.accept("No answer from " + address + " (" + reason + "). "
-                        + (lost
-                                ? "The cluster has no majority: start this node again."
-                                : "The cluster continues without this node: start it again."));
+                log.accept("No answer from " + address + " (" + reason + "). " + consequence(found));
             }
         });
+    }
+
+    /** The loss of the majority is reported later than a missing node, so this does not rely on that report. */
+    private String consequence(Found found) {
+        boolean isHalfMissing = found.reasons().size() * 2 > found.asked().size();
+        return lost || (isHalfMissing && placementSilentMs.getAsLong() >= ELECTION_MS)
+                ? "The cluster has no majority: start this node again."
+                : "The cluster continues without this node: start it again.";
     }
 
     private static String withoutMajority(Found found) {

@@ -81,6 +81,7 @@ class HttpPortTest {
         }
         assertTrue(ask("GET /quick?probe=1").matches("(?s)HTTP/1.1 200 .*\r\n\r\nhere\n"));
         assertTrue(ask("HEAD /quick").matches("(?s)HTTP/1.1 200 .*\r\n\r\n"));
+        assertStatus(200, ask("OPTIONS /quick?load=100%|high"));
         assertStatus(405, ask("POST /quick"));
         assertTrue(ask("GET /").matches("(?s)HTTP/1.1 404 .*ask for /quick or /slow.*"));
     }

@@ -96,6 +96,16 @@ class MajorityMonitorTest {
     }
 
     @Test
+    void missingNodesDoNotClaimThatTheClusterContinuesWithoutAMajority() {
+        down.put("b:2", REFUSED);
+        down.put("c:3", REFUSED);
+        silentMs = SILENT_MS / 4;
+        assertEquals(
+                "No answer from b:2 (connection refused). The cluster has no majority: start this node again.",
+                look(100).get(0));
+    }
+
+    @Test
     void missingLeaderIsReported() {
         silentMs = SILENT_MS;
         List<String> lines = look(100);
