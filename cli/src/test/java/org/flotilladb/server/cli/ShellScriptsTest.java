@@ -130,6 +130,8 @@ class ShellScriptsTest {
         CapturedMain continued = shell("--continue-on-error", "-f", wrong, "-f", all);
         assertEquals("1\n2\n1", continued.out() + continued.code());
         assertEquals(new CapturedMain(0, "", ""), shell("-c", "\\q", "-f", all));
+        String joined = file("joined.sql", "\ufeffSELECT 4;\n\ufeffSELECT 5;\n\\q\nSELECT 6;");
+        assertEquals(new CapturedMain(0, "4\n5\n1\n2\n", ""), shell("-f", joined, "-f", all));
     }
 
     @Test

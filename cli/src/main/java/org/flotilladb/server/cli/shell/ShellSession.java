@@ -53,6 +53,8 @@ public final class ShellSession {
         boolean succeeded = true;
         for (int i = 0; i < scripts.size() && !ends(succeeded); i++) {
             succeeded &= run(scripts.get(i));
+            // A file that was saved for psql may end with \q, and must not hide the next one.
+            hasQuit &= scripts.get(i).path() == null;
         }
         return succeeded;
     }

@@ -25,7 +25,7 @@ public final class StatementSplitter {
     private int line = 1;
 
     /** The character that is dropped if it comes next. */
-    private int ignored = BYTE_ORDER_MARK;
+    private int ignored = -1;
 
     /** The script has ended within a comment or a quote. */
     static final class UnclosedException extends CliException {
@@ -107,6 +107,10 @@ public final class StatementSplitter {
                     return null;
                 }
                 c = read();
+                if (c == BYTE_ORDER_MARK && !scanner.isOpen()) {
+                    // Files that were joined with cat have one each.
+                    continue;
+                }
                 boolean isCode = c >= 0 && scanner.accept((char) c);
                 if (backslashAt >= 0 && endsLine(c)) {
                     if (STATEMENT_ENDS.contains(text.substring(backslashAt).strip())) {
