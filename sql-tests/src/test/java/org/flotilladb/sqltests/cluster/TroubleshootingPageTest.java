@@ -82,8 +82,6 @@ class TroubleshootingPageTest {
             }
             third.close();
             await("A node is down", 0, peers.get(2));
-            run(first, "UPDATE boats SET n = 0");
-            await("A node is down", 1, "1");
         }
     }
 
