@@ -61,7 +61,10 @@ public final class ErrorAdvice {
                 better = shortened(better) + syntax(better, h2.getSQL(), session);
             case ErrorCode.FUNCTION_NOT_FOUND_1 -> {
                 String start = parameter(better) + "(";
-                better += quotes(h2.getSQL(), session, name -> name.regionMatches(true, 0, start, 0, start.length()));
+                better += quotes(
+                        columns(h2.getSQL(), session),
+                        session,
+                        name -> name.regionMatches(true, 0, start, 0, start.length()));
             }
             case ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1 -> better += suggestion(parameter(better), tables(session));
             case ErrorCode.COLUMN_NOT_FOUND_1 -> better += column(parameter(better), h2.getSQL(), session);
@@ -124,7 +127,7 @@ public final class ErrorAdvice {
             return "; " + name + " is a reserved word: write it in double quotes (\"" + asStored(word, session)
                     + "\"), or allow it as a name by the setting NON_KEYWORDS=" + name;
         }
-        String advice = quotes(sql, session, name -> touchesMark(message, name));
+        String advice = quotes(columns(sql, session), session, name -> touchesMark(message, name));
         if (!advice.isEmpty() || word.isEmpty()) {
             return advice;
         }
@@ -151,9 +154,9 @@ public final class ErrorAdvice {
     }
 
     /** Shows how to write a column that needs quotes, such as an imported YEAR, if the statement seems to mean it. */
-    private static String quotes(String sql, SessionLocal session, Predicate<String> isMeant) {
+    private static String quotes(List<String> columns, SessionLocal session, Predicate<String> isMeant) {
         var settings = session.getDatabase().getSettings();
-        return columns(sql, session).stream()
+        return columns.stream()
                 .filter(name ->
                         !ParserUtil.isSimpleIdentifier(name, settings.databaseToUpper, settings.databaseToLower))
                 .filter(isMeant)
@@ -177,13 +180,13 @@ public final class ErrorAdvice {
 
     private static String column(String name, String sql, SessionLocal session) {
         String own = name.substring(name.lastIndexOf('.') + 1);
+        List<String> columns = columns(sql, session);
         String advice = quotes(
-                sql,
+                columns,
                 session,
                 // H2 reads CM/S as a division, and misses CM.
                 known -> known.equalsIgnoreCase(own)
                         || (sql != null && known.startsWith(own) && SqlText.contains(sql, known)));
-        List<String> columns = columns(sql, session);
         if (!advice.isEmpty()) {
             return advice;
         }

@@ -73,8 +73,10 @@ final class ResultRows {
             notePlainRows();
             plainRows = scanFrom.apply(result.rows().get(0).key());
         } else {
+            if (!hasResults) {
+                onEvaluation.accept(hasPlainRows);
+            }
             hasResults = true;
-            onEvaluation.accept(hasPlainRows);
             pending = result.rows().iterator();
         }
     }
