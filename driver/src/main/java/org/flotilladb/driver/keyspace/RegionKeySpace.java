@@ -210,7 +210,17 @@ public final class RegionKeySpace implements KeySpace {
 
     @Override
     public void raiseCatalogEpoch() {
-        BlockingCalls.await(client.placement().raiseCatalogEpoch());
+        if (keepsEpochInMemory()) {
+            client.environment().local().raiseCatalogEpochInMemory();
+        } else {
+            BlockingCalls.await(client.placement().raiseCatalogEpoch());
+        }
+    }
+
+    /** An embedded database has a local node only if it has a single Store. */
+    @Override
+    public boolean keepsEpochInMemory() {
+        return isOfThisProcess() && client.environment().local() != null;
     }
 
     @Override

@@ -72,10 +72,15 @@ public interface KeySpace extends AutoCloseable {
     default void audit(String database, String user, String sql, String sqlState) {}
 
     /**
-     * Raises the catalog epoch for every process. A DDL statement calls this before and after its commit. Durable on
-     * return.
+     * Raises the catalog epoch for every process. A DDL statement calls this before and after its commit. On return it
+     * lasts as long as any process that has the key space open.
      */
     void raiseCatalogEpoch();
+
+    /** Whether {@link #raiseCatalogEpoch} cannot fail, and no process that uses the key space outlives this one. */
+    default boolean keepsEpochInMemory() {
+        return false;
+    }
 
     /**
      * Rejects writes that were planned with an old schema. After this method has returned, no transaction commits

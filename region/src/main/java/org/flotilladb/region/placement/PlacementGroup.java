@@ -249,6 +249,11 @@ public final class PlacementGroup implements StateMachine {
         return state.catalogEpoch();
     }
 
+    /** Only for a group with one peer. Thread-safe. */
+    public void raiseCatalogEpochInMemory() {
+        state.raiseCatalogEpoch(1);
+    }
+
     /**
      * The cluster version in the state that this peer has applied, see {@link org.flotilladb.proto.ClusterVersion}.
      * Thread-safe.

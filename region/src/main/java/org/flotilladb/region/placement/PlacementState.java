@@ -126,7 +126,7 @@ final class PlacementState {
             batch.put(Family.META, key("next-id"), number(nextId));
         }
         if (entry.getRaiseCatalogEpochBy() > 0) {
-            catalogEpoch += entry.getRaiseCatalogEpochBy();
+            raiseCatalogEpoch(entry.getRaiseCatalogEpochBy());
             batch.put(Family.META, key("catalog-epoch"), number(catalogEpoch));
         }
         if (entry.getSafePoint() > safePoint) {
@@ -243,6 +243,11 @@ final class PlacementState {
     /** Thread-safe. */
     long catalogEpoch() {
         return catalogEpoch;
+    }
+
+    /** Thread-safe. */
+    synchronized void raiseCatalogEpoch(long by) {
+        catalogEpoch += by;
     }
 
     /** See {@link ClusterVersion}. Thread-safe. */

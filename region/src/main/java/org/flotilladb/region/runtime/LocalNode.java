@@ -34,6 +34,12 @@ public interface LocalNode extends LocalReads {
     /** The catalog epoch as last applied on this node. */
     long catalogEpoch();
 
+    /**
+     * Raises the catalog epoch without a log entry. Only for the single Store of an embedded database: all that have seen the
+     * epoch are in its process, so none of them outlives a crash that loses it.
+     */
+    void raiseCatalogEpochInMemory();
+
     /** The version of the cluster as this node knows it, see {@link org.flotilladb.proto.ClusterVersion}. */
     int clusterVersion();
 

@@ -419,6 +419,11 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
     }
 
     @Override
+    public void raiseCatalogEpochInMemory() {
+        placement.raiseCatalogEpochInMemory();
+    }
+
+    @Override
     public int clusterVersion() {
         return cluster.clusterVersion();
     }

@@ -100,6 +100,21 @@ public final class SchemaChange {
         }
     }
 
+    /**
+     * Makes all mirrors notice the commit even if {@link #raiseEpoch} never succeeds, because this process dies or loses the cluster.
+     * The writers of a table have the announcement that comes with its fence.
+     */
+    public void announceCommit() {
+        if (!mirror.keySpace().keepsEpochInMemory()) {
+            announce();
+        }
+    }
+
+    /** Takes the place of a fence for a table that this statement has created: no other transaction knows its number. */
+    public void ownsNewTable(long table) {
+        tables.add(table);
+    }
+
     private void replaceAnnouncement() {
         ByteBuffer value = ByteBuffer.allocate(Long.BYTES * (1 + tables.size() + (isByJob ? 1 : 0)))
                 .putLong(token);
@@ -211,14 +226,17 @@ public final class SchemaChange {
         ending.beginStatement();
         byte[] versionKey = CatalogKeys.catalogVersion(mirror.databaseId());
         CatalogVersion before = CatalogVersion.of(ending.get(versionKey));
-        if (before.number() != mirror.number() || !Arrays.equals(ending.get(announcementKey()), announced)) {
+        byte[] there = ending.get(announcementKey());
+        if (before.number() != mirror.number() || (announced != null && !Arrays.equals(there, announced))) {
             throw new KeySpaceException(
                     FailureKind.CONFLICT,
                     "The catalog was changed by another process while this statement changed it: run it again.");
         }
         ending.changesCatalog();
         before.writeNext(ending, mirror.databaseId(), tables);
-        ending.delete(announcementKey());
+        if (there != null) {
+            ending.delete(announcementKey());
+        }
     }
 
     /** Called after the commit. Other processes find the new version of the catalog with their next timestamp. */

@@ -614,7 +614,7 @@ public abstract class SessionTransaction {
             // H2 has changed its objects already, so the mirror must not be kept if the announcement fails.
             MirrorFit fit = write.fit;
             write.fit = MirrorFit.UNDONE;
-            write.change.announce();
+            write.change.announceCommit();
             write.fit = fit;
             write.firstMark = keys().mark() + 1;
         }
@@ -627,7 +627,9 @@ public abstract class SessionTransaction {
         }
         SchemaChange change = locked(session).change;
         DdlStatement ddl = pass.ddl();
-        if (ddl != null && ddl.waitsForWriters()) {
+        if (tableNumbers.made().contains(table.physicalId())) {
+            change.ownsNewTable(table.physicalId());
+        } else if (ddl != null && ddl.waitsForWriters()) {
             byte[] lockedKey = change.fenceUnlessLocked(table.physicalId(), session.getLockTimeout());
             if (lockedKey != null) {
                 throw ddl.waitFor(lockedKey);

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -213,6 +214,11 @@ public final class PlacementHost extends PeerLifecycle<PlacementHost.Hosted> imp
     public long catalogEpoch() {
         Hosted here = hosted;
         return here == null ? 0 : here.placement.catalogEpoch();
+    }
+
+    /** Any thread. */
+    public void raiseCatalogEpochInMemory() {
+        Objects.requireNonNull(hosted, "no Placement Driver").placement.raiseCatalogEpochInMemory();
     }
 
     @Override
