@@ -374,12 +374,13 @@ class RemoteDdlTest {
         assertEquals("40001", e.getSQLState(), e.toString());
     }
 
-    @Test
-    void idleTransactionDoesNotBlockDdl() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"CREATE INDEX by_v ON t (v)", "ALTER TABLE t ADD n INT"})
+    void idleTransactionDoesNotBlockDdl(String definition) throws Exception {
         other.setAutoCommit(false);
         elsewhere.execute("UPDATE t SET v = 'lost' WHERE id = 1");
         statement.execute("SET LOCK_TIMEOUT 100");
-        statement.execute("CREATE INDEX by_v ON t (v)");
+        statement.execute(definition);
         SQLException e = assertThrows(SQLException.class, other::commit);
         assertEquals("40001", e.getSQLState(), e.toString());
         assertEquals("1", value(statement, "SELECT id FROM t WHERE v = 'one'"));

@@ -174,6 +174,11 @@ public final class DdlStatement {
         return repeatable && writerWait.lasts();
     }
 
+    /** Returns whether transactions of other processes may still hold rows of a fenced table. They can no longer commit. */
+    public boolean hasGivenUpOnWriters() {
+        return repeatable && !writerWait.lasts();
+    }
+
     /** Returns what the caller throws to run the statement again after the release of a lock. */
     public DbException waitFor(byte[] lockedKey) {
         writerWait.waitNextFor(lockedKey);

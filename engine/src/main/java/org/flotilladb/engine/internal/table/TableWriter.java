@@ -239,8 +239,14 @@ final class TableWriter {
 
     /** Drops the keys of a table that is being removed. */
     void drop(SessionLocal session) {
+        DdlStatement ddl = table.state(session).pass().ddl();
         write(session, () -> {
-            KeyRangeRemoval.drop(session, table.transaction(session), table.prefix());
+            if (ddl != null && ddl.hasGivenUpOnWriters()) {
+                // To delete single rows, the commit would have to wait for their locks.
+                KeyRangeRemoval.dropRange(table.transaction(session), table.prefix());
+            } else {
+                KeyRangeRemoval.drop(session, table.transaction(session), table.prefix());
+            }
             table.lobs().dropAll(session);
         });
         table.state(session).tableNumbers().tableDropped(table.physicalId());
