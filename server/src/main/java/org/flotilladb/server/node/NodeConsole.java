@@ -34,7 +34,7 @@ final class NodeConsole implements AutoCloseable {
     /** @throws NodeStartException if the node cannot serve a console with these options */
     NodeConsole(NodeOptions options, NodeSecurity security) {
         if (options.http().isEmpty()) {
-            throw new NodeStartException("--console needs an address: add --http with one such as 127.0.0.1:7412.");
+            throw new NodeStartException("--console needs an address: add --http with one such as 127.0.0.1:8411.");
         }
         socket = ListenAddress.socket("--http", options.http());
         certificates = security.certificates();

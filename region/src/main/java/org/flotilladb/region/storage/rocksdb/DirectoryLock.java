@@ -70,8 +70,8 @@ final class DirectoryLock implements AutoCloseable {
                     e);
         }
         throw refused(
-                "The data directory " + directory + " is in use by another process: stop that one, or connect to it as"
-                        + " a server (jdbc:flotilla://host:port/NAME).",
+                "The data directory " + directory + " is in use by another process: stop that one. If it is a node, you"
+                        + " can instead connect to it (jdbc:flotilla://host:port/NAME). An application takes backups with BACKUP TO.",
                 null);
     }
 
