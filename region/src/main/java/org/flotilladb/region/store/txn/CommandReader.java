@@ -26,6 +26,8 @@ public final class CommandReader implements KvReader {
     /** If the keys exist, the lookup for their run is an additional one. */
     private static final int MIN_RUN_KEYS = 16;
 
+    private static final int MIN_LARGE_KEYS = 10_000;
+
     private final BlockStore data;
     private final FailPoints failPoints;
     private final KeySpan keys;
@@ -116,10 +118,13 @@ public final class CommandReader implements KvReader {
         return areNew;
     }
 
-    /** Whether one lookup shows that none of these ascending keys has a lock. */
-    boolean areUnlocked(List<LatchedKey> keys) {
+    /**
+     * Whether one lookup shows that none of these ascending keys has a lock. In the data store it skips all deletion markers between them,
+     * which pays only for a part of a large transaction: the other parts cover other ranges.
+     */
+    boolean areUnlocked(List<LatchedKey> keys, int transactionKeys) {
         return keys.size() >= MIN_RUN_KEYS
-                && locks.isFree(MvccKeys.prefix(keys.get(0).key()), end(keys));
+                && locks.isFree(MvccKeys.prefix(keys.get(0).key()), end(keys), transactionKeys >= MIN_LARGE_KEYS);
     }
 
     private static byte[] end(List<LatchedKey> keys) {

@@ -165,7 +165,7 @@ final class PrewriteCommand {
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
         BitSet areNew = txn.reader().findNewKeys(keys);
-        boolean areUnlocked = txn.reader().areUnlocked(keys);
+        boolean areUnlocked = txn.reader().areUnlocked(keys, request.getTransactionSize());
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);

@@ -62,9 +62,13 @@ final class StoredLocks {
                 : new Pair(next.getKey(), next.getValue());
     }
 
-    /** Whether {@code [from, end)} is known to have no lock, without a search in the data store. */
-    boolean isFree(byte[] from, byte[] end) {
-        return hasCurrentCopy() && first(from, end) == null;
+    /**
+     * Whether {@code [from, end)} is known to have no lock.
+     *
+     * @param searches whether the answer is worth a search in the data store
+     */
+    boolean isFree(byte[] from, byte[] end, boolean searches) {
+        return (searches || hasCurrentCopy()) && first(from, end) == null;
     }
 
     /** Records a change that is applied, and not visible yet. A null value deletes the lock. */
