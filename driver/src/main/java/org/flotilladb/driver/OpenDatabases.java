@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.driver.UrlSetting.Scope;
 import org.flotilladb.driver.jdbc.FlotillaConnection;
 import org.flotilladb.driver.jdbc.TimerThread;
@@ -371,6 +372,7 @@ final class OpenDatabases {
             long allTransactionsBytes =
                     Math.max(transactionBytes, Runtime.getRuntime().maxMemory() / 2);
             regions.client().memory().limit(transactionBytes, allTransactionsBytes);
+            regions.client().memory().spillTo(temporarySpace(url));
             if (url.flag(UrlSetting.SEQUENCE_BLOCKS)) {
                 regions.takeSequenceBlocks();
             }
@@ -471,6 +473,16 @@ final class OpenDatabases {
                     + MIN_TRANSACTION_BYTES + " or more, or 0 for a third of the heap; it is " + bytes + ".");
         }
         return bytes == 0 ? Runtime.getRuntime().maxMemory() / 3 : bytes;
+    }
+
+    /** The rows of a database in memory reach the heap with their commit, where no limit could stop them. */
+    private static TemporarySpace temporarySpace(JdbcUrl url) throws SQLException {
+        long bytes = url.number(UrlSetting.MAX_TEMPORARY_BYTES);
+        if (bytes == 0 && url.kind() != JdbcUrl.Kind.MEMORY) {
+            return TemporarySpace.unlimited();
+        }
+        return new TemporarySpace(
+                bytes == 0 ? Runtime.getRuntime().maxMemory() / 3 : bytes, UrlSetting.MAX_TEMPORARY_BYTES.key());
     }
 
     private static long regionSplitBytes(JdbcUrl url) throws SQLException {

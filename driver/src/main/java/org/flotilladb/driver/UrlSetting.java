@@ -87,8 +87,14 @@ public enum UrlSetting {
             Scope.CLIENT,
             Type.NUMBER,
             "0",
-            "Memory in bytes for the uncommitted rows of a transaction; 0: a third of the heap. The first"
+            "Memory in bytes for the locks and recent writes of a transaction; 0: a third of the heap. The first"
                     + " connection sets it"),
+    MAX_TEMPORARY_BYTES(
+            Scope.CLIENT,
+            Type.NUMBER,
+            "0",
+            "Size in bytes of the temporary files of all open transactions; 0: no limit, or for mem: a third of the heap. The"
+                    + " first connection sets it"),
     SEQUENCE_BLOCKS(
             Scope.CLIENT,
             Type.FLAG,

@@ -25,6 +25,12 @@ public enum Shortcut {
     LARGE_RESULT,
     /** The rows of a result move to temporary files. */
     RESULT_FILE,
+    /** The rows that an UPDATE or DELETE has found move to a temporary file. */
+    CHANGED_ROWS_FILE,
+    /** The writes of a transaction move to a temporary file. */
+    WRITE_FILE,
+    /** The writes of a statement share their entry in H2's undo log. */
+    SHARED_SAVEPOINT,
     /** A write begins without its timestamp. */
     LATE_TIMESTAMP,
     /** One request locks several rows that a statement has read. */

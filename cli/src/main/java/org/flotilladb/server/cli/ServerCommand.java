@@ -123,6 +123,13 @@ final class ServerCommand implements Callable<Integer> {
     private long idleTransactionMs = SessionLimits.DEFAULT.idleTransactionMs();
 
     @Option(
+            names = "--max-temporary-bytes",
+            paramLabel = "BYTES",
+            description =
+                    "Size of the temporary files for the results of such sessions, and of those for their transactions. Default: 4 GB each, at most half of the free space.")
+    private long maxTemporaryBytes = SessionLimits.DEFAULT.temporaryBytes();
+
+    @Option(
             names = "--http",
             paramLabel = "HOST:PORT",
             description = "Address for /live, /serving, /ready and /metrics.")
@@ -212,6 +219,9 @@ final class ServerCommand implements Callable<Integer> {
         if (maxSessions < 0 || idleTransactionMs < 1) {
             throw new UsageException("--max-sessions must be 0 or more, and --idle-transaction-ms 1 or more");
         }
+        if (maxTemporaryBytes < 1) {
+            throw new UsageException("--max-temporary-bytes must be 1 or more");
+        }
         if (advertise != null) {
             NodeAddresses.check("--advertise", advertise);
         }
@@ -239,8 +249,10 @@ final class ServerCommand implements Callable<Integer> {
                 .withHttp(http == null ? "" : http)
                 .withConsole(console)
                 .withLabels(labels)
-                .withSessions(
-                        SessionLimits.DEFAULT.withMaxSessions(maxSessions).withIdleTransactionMs(idleTransactionMs))
+                .withSessions(SessionLimits.DEFAULT
+                        .withMaxSessions(maxSessions)
+                        .withIdleTransactionMs(idleTransactionMs)
+                        .withTemporaryBytes(maxTemporaryBytes))
                 .withRole(witness ? StoreRole.WITNESS : StoreRole.SERVER)
                 .withSecurity(security())
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))

@@ -12,6 +12,7 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -186,6 +187,12 @@ public final class RegionKeySpace implements KeySpace {
     @Override
     public SequenceAllocator sequenceAllocator() {
         return takesBlocks || isOfThisProcess() ? null : new PlacementSequences(client.placement());
+    }
+
+    @Override
+    public TemporarySpace temporarySpace() {
+        TemporarySpace space = client.memory().temporarySpace();
+        return space != null ? space : TemporarySpace.unlimited();
     }
 
     @Override

@@ -5,11 +5,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.Progress;
+import org.flotilladb.engine.Shortcut;
+import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -34,6 +38,7 @@ import org.flotilladb.region.runtime.StaleReads;
 final class RegionKeyTransaction implements KeyTransaction {
     private static final int FIRST_PREFETCHED_KEYS = 64;
     private static final long MAX_PREFETCHED_BYTES = 4 << 20;
+    private static final long PROGRESS_MS = 200;
 
     private final Transaction transaction;
     private final TransactionMode mode;
@@ -44,6 +49,9 @@ final class RegionKeyTransaction implements KeyTransaction {
     private final MeasuredCalls calls = new MeasuredCalls();
     /** Why the last statement could not read the newest versions; null if it could. */
     private RemoteReadReason obstacle;
+
+    /** Null unless the transaction has ended with writes in temporary files. */
+    private Footprint keptFootprint;
 
     RegionKeyTransaction(Transaction transaction, TransactionMode mode, KeyScope scope, CommitInterceptor interceptor) {
         this.interceptor = interceptor;
@@ -323,10 +331,29 @@ final class RegionKeyTransaction implements KeyTransaction {
         requireTimestamp();
         start();
         try {
+            if (ShortcutProbe.isInstalled()
+                    && transaction.buffer().recentWrites() >= ShortcutProbe.rows(Integer.MAX_VALUE)) {
+                Shortcut.WRITE_FILE.count();
+                transaction.buffer().spill();
+            }
             write.run();
         } catch (ClientException e) {
             throw BlockingCalls.convert(e);
         }
+    }
+
+    @Override
+    public void countOtherMemory(long bytes) {
+        try {
+            transaction.buffer().countOtherMemory(bytes);
+        } catch (ClientException e) {
+            throw BlockingCalls.convert(e);
+        }
+    }
+
+    @Override
+    public boolean skipsLock() {
+        return transaction.skipsLock();
     }
 
     @Override
@@ -396,6 +423,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public void commit() {
+        keepFootprint();
         if (interceptor != null
                 && calls.isOfSession()
                 && transaction.hasWrites()
@@ -420,7 +448,28 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private Void awaitCommit() {
         long lockWaitMs = mode.explicit() ? transaction.client().operationTimeoutMs() : mode.lockTimeoutMs();
-        return BlockingCalls.awaitOutcome(transaction.commit(lockWaitMs, CancellableWait.caller()));
+        CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, CancellableWait.caller());
+        if (!outcome.isDone() && transaction.buffer().isLarge()) {
+            tellProgress(outcome);
+        }
+        return BlockingCalls.awaitOutcome(outcome);
+    }
+
+    private void tellProgress(CompletableFuture<Void> outcome) {
+        CompletableFuture<Boolean> end = outcome.handle((done, failure) -> true);
+        while (!BlockingCalls.awaitOutcome(end.copy().completeOnTimeout(false, PROGRESS_MS, TimeUnit.MILLISECONDS))) {
+            try {
+                Progress.tell(() -> "Committing: " + Math.max(0, commitPercent()) + " %");
+            } catch (RuntimeException e) {
+                // A listener can end a statement, but not a commit.
+                return;
+            }
+        }
+    }
+
+    @Override
+    public int commitPercent() {
+        return transaction.commitPercent();
     }
 
     /** A cancellation cannot end a commit, but its wait for the locks of others. */
@@ -465,7 +514,30 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     @Override
+    public boolean isTooLargeToLock() {
+        return !transaction.buffer().fitsLocks();
+    }
+
+    @Override
     public Footprint footprint() {
+        return transaction.buffer().isSpilled() && transaction.isOver() ? keptFootprint : readFootprint();
+    }
+
+    /** The temporary files end with the transaction. Only a statement in autocommit mode runs again. */
+    private void keepFootprint() {
+        if (!mode.explicit() && !transaction.isOver() && transaction.buffer().isSpilled()) {
+            try {
+                keptFootprint = readFootprint();
+            } catch (ClientException unreadable) {
+                // The next attempt then takes no locks first.
+            }
+        }
+    }
+
+    private Footprint readFootprint() {
+        if (isTooLargeToLock()) {
+            return null;
+        }
         if (mode.isolation() == TransactionMode.Isolation.SERIALIZABLE
                 && transaction.client().placement().clusterVersion() < ClusterVersion.LATER_SNAPSHOTS) {
             return null;

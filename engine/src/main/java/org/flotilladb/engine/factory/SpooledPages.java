@@ -3,7 +3,7 @@ package org.flotilladb.engine.factory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.lob.TemporaryFile;
+import org.flotilladb.base.TemporaryFile;
 
 /** The pages of a result that a node has sent. Those beyond a share of the heap go to a temporary file. Used by one thread at a time. */
 public final class SpooledPages implements AutoCloseable {
@@ -25,7 +25,7 @@ public final class SpooledPages implements AutoCloseable {
             return;
         }
         if (file == null) {
-            file = new TemporaryFile(".result");
+            file = TemporaryFile.collected(".result");
         }
         pages.add(new Page(null, file.sizeBytes(), page.length));
         file.append(page, 0, page.length);

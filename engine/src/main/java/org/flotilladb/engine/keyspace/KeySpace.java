@@ -2,6 +2,7 @@ package org.flotilladb.engine.keyspace;
 
 import java.util.List;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.base.TemporarySpace;
 
 /**
  * An ordered, transactional key space that all processes of a cluster share. Keys and values are byte strings; keys are
@@ -44,6 +45,11 @@ public interface KeySpace extends AutoCloseable {
     /** Null if each process takes the values of sequences in blocks. */
     default SequenceAllocator sequenceAllocator() {
         return null;
+    }
+
+    /** Where large transactions keep their rows. */
+    default TemporarySpace temporarySpace() {
+        return TemporarySpace.unlimited();
     }
 
     /** Whether the data are lost when the key space is closed. */

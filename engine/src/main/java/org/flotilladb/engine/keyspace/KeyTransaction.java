@@ -304,9 +304,30 @@ public interface KeyTransaction {
         return 0;
     }
 
+    /** How far a commit of many keys has come, or -1. Any thread. */
+    default int commitPercent() {
+        return -1;
+    }
+
     /** The keys that the open transaction has locked. Any thread. */
     default List<byte[]> lockedKeys() {
         return List.of();
+    }
+
+    /**
+     * Returns whether the caller should write a key without locking it first, because the locks have used up their memory. The commit then
+     * fails if another transaction has changed the key since this one began.
+     */
+    default boolean skipsLock() {
+        return false;
+    }
+
+    /** Counts the memory that the caller holds for this transaction, in place of the last such number. Throws TOO_LARGE above the limit. */
+    default void countOtherMemory(long bytes) {}
+
+    /** Whether the keys are too many for a {@link #footprint}. Also after the end of the transaction. */
+    default boolean isTooLargeToLock() {
+        return false;
     }
 
     /**

@@ -17,6 +17,7 @@ import org.flotilladb.region.client.buffer.SchemaVersions;
 import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.commit.CommitInput;
 import org.flotilladb.region.client.commit.TransactionCommitter;
+import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.guard.LockGuards;
 import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.PushdownPage;
@@ -67,12 +68,19 @@ public final class Transaction {
 
     private volatile boolean ended;
     private volatile long commitTs;
+
+    /** Null before the commit. Not volatile, like the next field: other threads only show it. */
+    private TransactionCommitter running;
+
     /** Set before the commit begins. Not volatile, because the fence of its first write would slow down each read. */
     private BooleanSupplier givesUp = () -> false;
 
     private volatile boolean freesSpace;
     /** Whether the transaction has read versions that may be newer than every timestamp it knows. Guarded by this. */
     private boolean readsNewerVersions;
+
+    /** See {@link #skipsLock}. */
+    private boolean skipsLocks;
 
     private final NewestReadStatement newest;
     private final TimestampView atTimestamp;
@@ -190,6 +198,12 @@ public final class Transaction {
     /** 0 unless writes were committed. Any thread. */
     public long commitTs() {
         return commitTs;
+    }
+
+    /** How far a commit of many keys has come, or -1. Any thread. */
+    public int commitPercent() {
+        TransactionCommitter committer = running;
+        return committer == null ? -1 : committer.percentDone();
     }
 
     /** The keys that an open transaction has locked. Any thread. */
@@ -542,6 +556,9 @@ public final class Transaction {
      * start timestamp.
      */
     synchronized long writeTs() {
+        if (skipsLocks) {
+            return 0;
+        }
         if (late != null) {
             return LateTimestamps.PENDING;
         }
@@ -637,6 +654,17 @@ public final class Transaction {
 
     public boolean hasWrites() {
         return !buffer().isEmpty();
+    }
+
+    /**
+     * Returns whether the caller should write a key without locking it first, because the locks have used up their memory. From then on,
+     * the commit checks each new key for versions above the start timestamp. The timestamp of the statement would not do: a trigger may
+     * have taken a newer one since the key was read.
+     */
+    public synchronized boolean skipsLock() {
+        // The caller may have collected a part that it has not locked yet.
+        skipsLocks |= !buffer.hasRoomForLocks(2 * TransactionLocks.MAX_PART_KEYS);
+        return skipsLocks;
     }
 
     /**
@@ -816,8 +844,15 @@ public final class Transaction {
     }
 
     private CompletableFuture<Void> commitFrom(long ts, List<Long> guards, long lockWaitMs) {
-        TransactionCommitter committer = new TransactionCommitter(
-                regions, client.resolver(), client.commits(), commitInput(ts, guards), lockWaitMs, givesUp);
+        TransactionCommitter committer;
+        try {
+            committer = new TransactionCommitter(
+                    regions, client.resolver(), client.commits(), commitInput(ts, guards), lockWaitMs, givesUp);
+        } catch (ClientException unreadable) {
+            buffer.giveBack();
+            throw unreadable;
+        }
+        running = committer;
         return committer.run().whenComplete((done, failure) -> {
             commitTs = committer.committedTs();
             committer.remaining().whenComplete((end, trouble) -> buffer.giveBack());

@@ -45,12 +45,11 @@ import org.flotilladb.region.runtime.Scheduler.Cancellable;
  * <p>The transaction's monitor guards all state. It is never held while a request is sent.
  */
 final class TransactionLocks {
-    /** Each lock uses about 100 bytes in the client and in the leader. */
     static final int MAX_INSERT_LOCKS = 100_000;
 
     private static final int MAX_REQUEST_KEYS = 4096;
     /** The event loop of a Store processes no other request while it locks the keys of one. */
-    private static final int MAX_PART_KEYS = 1024;
+    static final int MAX_PART_KEYS = 1024;
 
     private final Transaction transaction;
     private final RegionClient client;
@@ -205,7 +204,8 @@ final class TransactionLocks {
     }
 
     boolean hasRoomFor(List<byte[]> newKeys) {
-        return buffer.insertLocks().size() + newKeys.size() <= MAX_INSERT_LOCKS;
+        return buffer.insertLocks().size() + newKeys.size() <= MAX_INSERT_LOCKS
+                && buffer.hasRoomForLocks(newKeys.size());
     }
 
     /** See {@link Transaction#lockNewLater}. */
@@ -714,7 +714,8 @@ final class TransactionLocks {
                 keeper.ends(transaction.startTs());
             }
             if (committed) {
-                requested.removeIf(key -> buffer.get(key) != null);
+                // The files of the buffer may be closed. To release a key again does no harm.
+                requested.removeIf(key -> buffer.holds(key) || (!buffer.isSpilled() && buffer.get(key) != null));
             }
             keys = new ArrayList<>(requested);
             if (!committed) {

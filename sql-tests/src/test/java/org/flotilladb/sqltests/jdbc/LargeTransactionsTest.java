@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The memory limit of transactions, and rollbacks below it. */
+/** The limit for the temporary files of transactions, and rollbacks below it. */
 @Tag("heavy")
 class LargeTransactionsTest {
     private static final AtomicInteger DATABASES = new AtomicInteger();
@@ -30,8 +30,8 @@ class LargeTransactionsTest {
 
     @BeforeEach
     void connect() throws SQLException {
-        connection = DriverManager.getConnection(
-                "jdbc:flotilla:mem:large" + DATABASES.incrementAndGet() + ";MAX_TRANSACTION_BYTES=2000000");
+        connection = DriverManager.getConnection("jdbc:flotilla:mem:large" + DATABASES.incrementAndGet()
+                + ";MAX_TRANSACTION_BYTES=1000000;MAX_TEMPORARY_BYTES=3000000");
         statement = connection.createStatement();
         statement.execute("CREATE TABLE t (id INT PRIMARY KEY, k INT, v VARCHAR(200))");
         statement.execute("CREATE INDEX t_k ON t (k)");
@@ -55,7 +55,7 @@ class LargeTransactionsTest {
     }
 
     @Test
-    void rollbackFreesMemory() throws SQLException {
+    void rollbackFreesSpace() throws SQLException {
         assertThrows(SQLException.class, () -> insert(1, TOO_MANY));
         connection.rollback();
         for (int i = 0; i < 4; i++) {
@@ -141,7 +141,7 @@ class LargeTransactionsTest {
 
     private static void assertTooLarge(SQLException e) {
         assertEquals("54000", e.getSQLState(), e.getMessage());
-        assertTrue(e.getMessage().contains("it would hold 1.9 MB, and the limit is 1.9 MB"), e.getMessage());
-        assertTrue(e.getMessage().contains("commit more often or raise MAX_TRANSACTION_BYTES"), e.getMessage());
+        assertTrue(e.getMessage().contains("their limit of 3000000 bytes"), e.getMessage());
+        assertTrue(e.getMessage().contains("commit more often or raise MAX_TEMPORARY_BYTES"), e.getMessage());
     }
 }

@@ -273,11 +273,12 @@ public final class SessionActivity implements TransactionObserver {
         List<byte[]> locks = withLocks && open != null ? open.lockedKeys() : List.of();
         StatementUsage last = statement;
         long statementMs = isRunning ? sinceMs(beganNs) : -1;
+        int percent = open == null ? -1 : open.commitPercent();
         return new SessionLine(
                 id,
                 identity.client(),
                 user,
-                last == null ? "" : last.key.text(),
+                (percent < 0 ? "" : "/* committing, " + percent + " % */ ") + (last == null ? "" : last.key.text()),
                 statementMs,
                 inTransaction ? sinceMs(transactionBeganNs) : statementMs,
                 open == null ? 0 : open.startTs(),

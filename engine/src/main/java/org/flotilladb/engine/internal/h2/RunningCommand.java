@@ -16,6 +16,7 @@ import org.h2.command.Command;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTable;
 import org.h2.command.dml.DataChangeStatement;
+import org.h2.command.dml.MergeUsing;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
 import org.h2.engine.SessionLocal;
@@ -72,6 +73,9 @@ public final class RunningCommand {
     /** What the reads of the statement see of the write buffer. Null: all. */
     private ReadScope scope;
 
+    /** Null unless the statement is a MERGE that has matched a row. */
+    private MergedRows merged;
+
     /** Receives the progress of the statement's queries, or null. */
     private LongConsumer watcher;
 
@@ -94,10 +98,11 @@ public final class RunningCommand {
      * A change of a table's rows, or with a null table the checks of one row.
      *
      * @param mark the position in the write buffer of the transaction when the change began
+     * @param rows what the table keeps for the change, or null
      */
-    private record ReadScope(ReadScope outer, Table table, KeyTransaction transaction, long mark) {}
+    private record ReadScope(ReadScope outer, Table table, KeyTransaction transaction, long mark, Object rows) {}
 
-    private static final ReadScope ROW_CHECKS = new ReadScope(null, null, null, -1);
+    private static final ReadScope ROW_CHECKS = new ReadScope(null, null, null, -1, null);
 
     private RunningCommand(Object[] top, SessionLocal session, Prepared statement, Command command, String sql) {
         this.top = top;
@@ -248,9 +253,13 @@ public final class RunningCommand {
 
     // ---- what a statement sees --------------------------------------------------------------------------------------
 
-    /** From now on the statement reads the write buffer as it is now. A cascade is a change within a change. */
-    public void changeBegins(Table table, KeyTransaction transaction) {
-        scope = new ReadScope(scope, table, transaction, transaction.mark());
+    /**
+     * From now on the statement reads the write buffer as it is now. A cascade is a change within a change.
+     *
+     * @param rows for {@link #rowsOfChange}
+     */
+    public void changeBegins(Table table, KeyTransaction transaction, Object rows) {
+        scope = new ReadScope(scope, table, transaction, transaction.mark(), rows);
         if (statement instanceof CreateTable) {
             // H2 has planned its query only after the start.
             PlanState.begin(this);
@@ -268,6 +277,32 @@ public final class RunningCommand {
 
     public boolean isChanging(Table table) {
         return scope != null && scope.table == table;
+    }
+
+    /** Returns what the table keeps for the innermost change. Null if that is a change of another table. */
+    public Object rowsOfChange(Table table) {
+        return isChanging(table) ? scope.rows : null;
+    }
+
+    /** Called before H2 locks a row of a table. */
+    public void locksRow(Table table, long rowNumber) {
+        // An outer scope means a cascade.
+        if (statement instanceof MergeUsing merge && isChanging(table) && scope.outer == null) {
+            merged = merged != null ? merged : new MergedRows(merge);
+            merged.matches(rowNumber);
+        }
+    }
+
+    /** The memory that grows with the rows of the statement, besides that of the transaction. */
+    public long sizeBytes() {
+        return merged == null ? 0 : merged.sizeBytes();
+    }
+
+    /** Returns whether H2 can undo the writes of this statement only together. A script may set savepoints between its writes. */
+    public boolean isUndoneAsOne() {
+        return statement instanceof DataChangeStatement
+                || statement instanceof Query
+                || statement instanceof CreateTable;
     }
 
     /** Runs the checks or triggers of a row, which see all writes of the transaction. */

@@ -1,7 +1,9 @@
 package org.flotilladb.engine.internal.h2;
 
 import java.util.Arrays;
+import org.flotilladb.engine.ShortcutProbe;
 import org.h2.engine.SessionLocal;
+import org.h2.mvstore.tx.Transaction;
 import org.h2.mvstore.tx.TransactionMap;
 import org.h2.mvstore.type.LongDataType;
 
@@ -20,6 +22,14 @@ public final class SavepointPositions {
     private static final int SERIAL_SHIFT = 31;
 
     private static final int FIRST_ENDS = 8;
+
+    private static final int MANY_NUMBERS = 256;
+
+    /** What H2's undo log and this object need for each serial number. */
+    private static final int NUMBER_BYTES = 250;
+
+    /** The state before the triggers of a row. */
+    public record Checkpoint(long logPosition, int count, Object sharedBy) {}
 
     private final long sessionId;
     /** The map in H2's present transaction; null until it is needed. */
@@ -87,6 +97,35 @@ public final class SavepointPositions {
         sharedBy = step;
     }
 
+    /** Whether the numbers are worth saving. Until then, a function can roll back to a savepoint that it has set for an earlier row. */
+    public boolean areMany() {
+        return count >= ShortcutProbe.rows(MANY_NUMBERS);
+    }
+
+    public long sizeBytes() {
+        return (long) count * NUMBER_BYTES;
+    }
+
+    public Checkpoint checkpoint(SessionLocal session) {
+        return new Checkpoint(session.getTransaction().setSavepoint(), count, sharedBy);
+    }
+
+    /**
+     * Removes the numbers of the statements that have run and ended since a checkpoint, unless H2 has logged other changes among them.
+     *
+     * @return whether it has; the caller must then record their writes as its own
+     */
+    public boolean removeSince(SessionLocal session, Checkpoint before) {
+        Transaction h2 = session.getTransaction();
+        if (count <= before.count || h2.setSavepoint() - before.logPosition != count - before.count) {
+            return false;
+        }
+        h2.rollbackToSavepoint(before.logPosition);
+        count = before.count;
+        sharedBy = before.sharedBy;
+        return true;
+    }
+
     /**
      * The buffer position after all writes that H2 has not rolled back; {@code otherwise} when H2's present transaction
      * contains no writes.
@@ -94,6 +133,7 @@ public final class SavepointPositions {
     public long end(long otherwise) {
         Long stored = map == null ? null : map.get(sessionId);
         if (stored == null || (stored ^ serial << SERIAL_SHIFT) >>> SERIAL_SHIFT != 0) {
+            sharedBy = null;
             return otherwise;
         }
         int number = (int) (stored & (1L << SERIAL_SHIFT) - 1);

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.lang.ref.Cleaner;
 import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.Unreachable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 

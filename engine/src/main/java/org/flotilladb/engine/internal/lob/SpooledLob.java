@@ -9,6 +9,7 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
+import org.flotilladb.base.TemporaryFile;
 import org.h2.store.DataHandler;
 import org.h2.value.ValueBlob;
 import org.h2.value.ValueClob;
@@ -32,7 +33,7 @@ public final class SpooledLob {
     private final TemporaryFile file;
 
     private SpooledLob() throws IOException {
-        file = new TemporaryFile(".lob");
+        file = TemporaryFile.collected(".lob");
     }
 
     /**

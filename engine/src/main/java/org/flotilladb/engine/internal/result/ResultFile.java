@@ -5,9 +5,13 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.TemporaryFile;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.internal.lob.TemporaryFile;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
 import org.h2.value.Value;
@@ -21,6 +25,7 @@ final class ResultFile implements AutoCloseable {
     private record Block(long position, int sizeBytes, byte @Nullable [] bytes) {}
 
     private final RowFormat format;
+    private final @Nullable TemporarySpace space;
     /** Null if the process cannot create one, as in a read-only container. The encoded rows then stay on the heap. */
     private final @Nullable TemporaryFile file;
 
@@ -28,16 +33,26 @@ final class ResultFile implements AutoCloseable {
     private int largestBlockBytes = BLOCK_BYTES;
 
     ResultFile(RowFormat format) {
-        this.format = format;
-        this.file = tryCreate();
+        this(format, null);
     }
 
-    private static @Nullable TemporaryFile tryCreate() {
+    /** @param space that of the transactions, for rows that one of them writes; null for a result */
+    ResultFile(RowFormat format, @Nullable TemporarySpace space) {
+        this.format = format;
+        this.space = space;
+        this.file = tryCreate(space);
+    }
+
+    private static @Nullable TemporaryFile tryCreate(@Nullable TemporarySpace space) {
         try {
-            return new TemporaryFile(".result");
+            return space == null ? TemporaryFile.collected(".result") : new TemporaryFile(".rows", space);
         } catch (IOException e) {
             return null;
         }
+    }
+
+    long heapBytes() {
+        return file == null ? sizeBytes : 0;
     }
 
     int largestBlockBytes() {
@@ -51,7 +66,10 @@ final class ResultFile implements AutoCloseable {
         }
     }
 
-    private static DbException failure(IOException e) {
+    private DbException failure(IOException e) {
+        if (space != null) {
+            return SqlErrorConverter.convert(new KeySpaceException(FailureKind.TOO_LARGE, space.describe(e)));
+        }
         return DbException.get(
                 ErrorCode.IO_EXCEPTION_1,
                 e,

@@ -26,8 +26,12 @@ final class RowFormat {
     private final List<Value> kept = new ArrayList<>();
 
     RowFormat(SessionLocal session, List<Expression> columns) {
+        this(session, columns.stream().map(Expression::getType).toArray(TypeInfo[]::new));
+    }
+
+    RowFormat(SessionLocal session, TypeInfo[] types) {
         this.session = session;
-        this.types = columns.stream().map(Expression::getType).toArray(TypeInfo[]::new);
+        this.types = types;
     }
 
     /** Estimates what a row needs on the heap. */

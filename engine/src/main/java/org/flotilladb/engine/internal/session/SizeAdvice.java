@@ -10,7 +10,10 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /** Extends the error of a transaction that is too large with advice that fits its statement. Stateless. */
 final class SizeAdvice {
-    private static final String GENERAL_ADVICE = " Roll it back, and ";
+    private static final String GENERAL_ADVICE = " Roll it back, and commit more often or";
+
+    private static final String IN_BATCHES =
+            " If the statement need not be atomic, CALL FLOTILLA_IN_BATCHES(statement) runs it in small transactions.";
 
     private SizeAdvice() {}
 
@@ -21,7 +24,7 @@ final class SizeAdvice {
             return e;
         }
         String message = cause.getMessage();
-        if (!message.startsWith("The transaction is too large") && !message.startsWith("The statement changes more")) {
+        if (!message.startsWith("The transaction is too large")) {
             return e;
         }
         String better = statement.ddl() != null ? forDdl(message) : message + forRows(statement);
@@ -31,20 +34,25 @@ final class SizeAdvice {
                         .getSQLException();
     }
 
+    /** For a statement that has met other writers in each attempt, and has too many rows to lock them all. */
+    static SQLException afterConflicts(SQLException e) {
+        KeySpaceException cause = Causes.find(e, KeySpaceException.class);
+        return cause == null || cause.kind() != FailureKind.CONFLICT
+                ? e
+                : SqlErrorConverter.convert(new KeySpaceException(cause.kind(), cause.getMessage() + IN_BATCHES, cause))
+                        .getSQLException();
+    }
+
     private static String forDdl(String message) {
-        int general = message.indexOf(GENERAL_ADVICE);
-        return (general < 0 ? message : message.substring(0, general))
+        return message.replace(GENERAL_ADVICE, " This statement needs one transaction: rewrite it, or")
                 + " ALTER TABLE, CREATE INDEX and CREATE TABLE AS work on tables of any size if they have no parameters,"
-                + " variables and temporary tables. This statement needs one transaction: rewrite it, or raise"
-                + " MAX_TRANSACTION_BYTES.";
+                + " variables and temporary tables.";
     }
 
     private static String forRows(StatementDescription statement) {
         return switch (statement.kind()) {
-            case UPDATE -> " Update one range of the primary key at a time, and commit each.";
-            case DELETE ->
-                " Repeat the DELETE with FETCH FIRST 10000 ROWS ONLY, and commit each time."
-                        + " TRUNCATE TABLE removes all rows of a table of any size.";
+            case UPDATE -> IN_BATCHES;
+            case DELETE -> IN_BATCHES + " TRUNCATE TABLE removes all rows of a table of any size.";
             default ->
                 statement.has(Trait.COPIES_ROWS)
                         ? " Copy one range of the primary key at a time, or use CREATE TABLE AS, which works for any size."

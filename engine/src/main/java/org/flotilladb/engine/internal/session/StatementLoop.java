@@ -37,6 +37,9 @@ final class StatementLoop<T> {
     /** Then the conflicts are on rows that each attempt meets for the first time. */
     private static final int CONFLICTS_BEFORE_TRANSACTION = 3;
 
+    /** Each attempt of a statement that cannot lock all its rows may take minutes. */
+    private static final int MAX_LARGE_REPEATS = 2;
+
     private final FlotillaDatabase database;
     private final MirrorConnection connection;
     private final StatementRunner runner;
@@ -54,6 +57,9 @@ final class StatementLoop<T> {
     private boolean keepsMirror;
 
     private int failures;
+
+    /** The conflicts of attempts that had too many keys to lock them first. */
+    private int largeConflicts;
 
     /** Null before the first conflict. */
     private ContendedKeys contended;
@@ -227,7 +233,10 @@ final class StatementLoop<T> {
                     case RETURN -> {
                         return outcome.result;
                     }
-                    case THROW -> throw surfaced(outcome.failure, attempt);
+                    case THROW ->
+                        throw surfaced(
+                                largeConflicts > 0 ? SizeAdvice.afterConflicts(outcome.failure) : outcome.failure,
+                                attempt);
                     case CONTINUE -> {}
                     case AGAIN_WITHOUT_SHORTCUTS -> giveUpShortcuts(attempt);
                     case AGAIN_AFTER_CONFLICT -> takeBack(attempt, true);
@@ -338,10 +347,10 @@ final class StatementLoop<T> {
         // A locking query decides itself how long it waits.
         attempt.keys =
                 attempt.single && route == null && !description.has(Trait.LOCKS_ROWS) ? state().upcoming() : null;
-        boolean locksAsItReads = locksFirst()
-                && contended.conflicts() >= CONFLICTS_BEFORE_TRANSACTION
-                && description.writesOnlyFromItsRows()
-                && TransactionModes.readsCommitted(h2());
+        boolean locksAsItReads =
+                (largeConflicts > 0 || (locksFirst() && contended.conflicts() >= CONFLICTS_BEFORE_TRANSACTION))
+                        && description.writesOnlyFromItsRows()
+                        && TransactionModes.readsCommitted(h2());
         runner.setTransactional(locksAsItReads);
         T result = runner.run(sql, known, work, attempt.single && failures == 0);
         attempt.state.confirm();
@@ -476,6 +485,7 @@ final class StatementLoop<T> {
         connection.activity().runsAgain(hadConflict);
         if (hadConflict) {
             attempt.state.locks().contended();
+            largeConflicts += attempt.keys != null && attempt.keys.isTooLargeToLock() ? 1 : 0;
             noteConflict(attempt.keys == null ? null : attempt.keys.footprint());
         } else {
             // An attempt with locks could not wait for the DDL statement.
@@ -504,7 +514,9 @@ final class StatementLoop<T> {
             return failures < MAX_STALE_ATTEMPTS;
         }
         if (kind == FailureKind.CONFLICT) {
-            return (single || (route != null && route.statement().isRepeatable())) && failures < MAX_ATTEMPTS;
+            return (single || (route != null && route.statement().isRepeatable()))
+                    && failures < MAX_ATTEMPTS
+                    && largeConflicts < MAX_LARGE_REPEATS;
         }
         return failures == 1 && SqlErrorConverter.missesObject(e) && hasNewerCatalog();
     }

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.flotilladb.base.FailureKind;
-import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.TableLock;
@@ -24,9 +23,6 @@ import org.h2.table.Table;
 public final class KeyLocks {
     /** After a conflict, so many statements in autocommit mode lock their rows, unless they meet other writers again. */
     private static final int CONTENDED_STATEMENTS = 8;
-
-    /** H2 collects the rows of an UPDATE or DELETE on the heap. The write buffer may need another third of it. */
-    private static final long MAX_COLLECTED_BYTES = Runtime.getRuntime().maxMemory() / 5 * 2;
 
     private static final int GROUP_KEYS = 1024;
 
@@ -54,7 +50,6 @@ public final class KeyLocks {
     private boolean queues;
 
     private long writtenRows;
-    private long collectedBytes;
     /** Whether the next look-up by row number may be that of the row which the statement writes. */
     private boolean writesByKey;
 
@@ -112,7 +107,6 @@ public final class KeyLocks {
         isReading = false;
         lockedRow = null;
         writtenRows = 0;
-        collectedBytes = 0;
         queues = readsOnlyItsRows && contendedStatements > 0;
         contendedStatements = Math.max(0, contendedStatements - 1);
     }
@@ -135,7 +129,7 @@ public final class KeyLocks {
         RunningCommand running = writesByKey ? RunningCommand.of(session) : null;
         boolean locks = running != null && locksNextRow(session) && running.isChanging(table);
         writesByKey = false;
-        if (!locks) {
+        if (!locks || table.transaction(session).skipsLock()) {
             return null;
         }
         Shortcut.LOCK_WITH_READ.count();
@@ -153,17 +147,14 @@ public final class KeyLocks {
     }
 
     /** Returns whether a row that H2 is about to write still needs a lock. */
-    boolean needsLock(SessionLocal session, Row row) {
+    boolean needsLock(SessionLocal session, Row row, KeyTransaction tx) {
         boolean needs = row != lockedRow && locksNextRow(session);
         writesByKey = false;
         if (++writtenRows > 1 && newerRowFound && !locksRows(session) && queues) {
             // The first row is newer than the reads of the others. The statement runs again without locks.
             throw new KeySpaceException(FailureKind.CONFLICT, "another transaction has changed a row of the statement");
         }
-        if (writtenRows > 1) {
-            collect(session, row);
-        }
-        return needs;
+        return needs && (hasLockingClause(session) || !tx.skipsLock());
     }
 
     /** Sets the grouping for the next statement, which must be able to run again. */
@@ -203,16 +194,6 @@ public final class KeyLocks {
     void changeEnds() {
         if (grouping == Grouping.STATEMENT) {
             lockGroup();
-        }
-    }
-
-    private void collect(SessionLocal session, Row row) {
-        collectedBytes += row.getMemory();
-        if (collectedBytes > MAX_COLLECTED_BYTES && !isForUpdate(session)) {
-            throw new KeySpaceException(
-                    FailureKind.TOO_LARGE,
-                    "The statement changes more rows than fit the Java heap (-Xmx): it was stopped after "
-                            + Progress.counted(writtenRows, "row", "rows") + ".");
         }
     }
 
@@ -261,7 +242,7 @@ public final class KeyLocks {
      */
     byte[] newEntry(KeyTransaction tx, byte[] key) {
         if (!state.locksNewKeys() || tx.buffers(key)) {
-            return entry(tx, key);
+            return newerRowFound && !tx.skipsLock() ? tx.lock(key) : tx.get(key);
         }
         // Other writers of these rows lock them before their index entries, too.
         lockGroup();
@@ -277,7 +258,7 @@ public final class KeyLocks {
 
     /** Called before a write to an index entry that belongs to a locked row, if its value is not needed. */
     void overwrite(KeyTransaction tx, byte[] key) {
-        if (newerRowFound) {
+        if (newerRowFound && !tx.skipsLock()) {
             tx.lock(key);
         }
     }

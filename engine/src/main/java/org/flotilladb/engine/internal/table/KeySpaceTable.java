@@ -21,6 +21,7 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
+import org.flotilladb.engine.internal.result.ChangedRows;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
 import org.flotilladb.engine.keyspace.KeyBytes;
@@ -245,13 +246,37 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public boolean fireBeforeRow(SessionLocal session, Row oldRow, Row newRow) {
-        return checked(session, () -> super.fireBeforeRow(session, oldRow, newRow));
+        if (fired(session, () -> super.fireBeforeRow(session, oldRow, newRow))) {
+            return true;
+        }
+        // H2 then counts the row but does not collect it, as for an INSTEAD OF trigger.
+        ChangedRows changed = oldRow == null ? null : changedRows(session);
+        return changed != null && changed.takes(oldRow, newRow);
+    }
+
+    /** Makes H2 pass each row to {@link #fireBeforeRow}, also without constraints and triggers. */
+    @Override
+    public boolean fireRow() {
+        return true;
+    }
+
+    private boolean fired(SessionLocal session, BooleanSupplier triggers) {
+        return state(session).asOneWrite(session, () -> checked(session, triggers));
+    }
+
+    /** Null unless the running statement updates or deletes rows of this table. */
+    private ChangedRows changedRows(SessionLocal session) {
+        RunningCommand running = RunningCommand.of(session);
+        return running == null ? null : (ChangedRows) running.rowsOfChange(this);
     }
 
     @Override
     public void fireAfterRow(SessionLocal session, Row oldRow, Row newRow, boolean rollback) {
         if (rollback || oldRow != null || !state(session).checks().postponesReferences(session, this, newRow)) {
-            afterEarlierRows(session, () -> super.fireAfterRow(session, oldRow, newRow, rollback));
+            fired(session, () -> {
+                super.fireAfterRow(session, oldRow, newRow, rollback);
+                return true;
+            });
         }
     }
 
@@ -275,6 +300,15 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void removeRow(SessionLocal session, Row row) {
+        remove(session, row);
+        // All rows must be gone before H2 checks the first one: a foreign key may refer to the same table.
+        ChangedRows changed = changedRows(session);
+        if (changed != null && changed.listedRowRemoved()) {
+            changed.forEach((oldRow, none) -> remove(session, oldRow));
+        }
+    }
+
+    private void remove(SessionLocal session, Row row) {
         Row present = asWritten(session, row);
         if (present != null) {
             writer.remove(session, present);
@@ -289,7 +323,24 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void updateRows(SessionLocal session, LocalResult pairs, Runnable checkCanceled) {
-        writer.updateAll(session, pairs, checkCanceled, oldRow -> checkNotWritten(session, oldRow));
+        ChangedRows changed = changedRows(session);
+        writer.updateAll(
+                session,
+                use -> {
+                    for (pairs.reset(); pairs.next(); ) {
+                        checkCanceled.run();
+                        Row oldRow = pairs.currentRowForTable();
+                        pairs.next();
+                        use.accept(oldRow, pairs.currentRowForTable());
+                    }
+                    if (changed != null) {
+                        changed.forEach(use);
+                    }
+                },
+                oldRow -> checkNotWritten(session, oldRow));
+        if (changed != null) {
+            changed.listWritten();
+        }
     }
 
     /** @param timeoutMillis -1: the timeout of the session; -2: skip the row if it is locked */
@@ -301,7 +352,11 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
-            if (!state(session).locks().needsLock(session, row)
+            RunningCommand running = RunningCommand.of(session);
+            if (running != null) {
+                running.locksRow(this, row.getKey());
+            }
+            if (!state(session).locks().needsLock(session, row, transaction)
                     && !state(session).locks().isForUpdate(session)) {
                 return asWritten(session, row);
             }
@@ -396,6 +451,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         }
         RunningCommand running = physicalId != 0 ? RunningCommand.of(session) : null;
         if (running != null && !beforeAction) {
+            finishChangedRows(session);
             running.changeEnds(this);
             state(session).changeEnds();
         } else if (running != null) {
@@ -404,11 +460,26 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         }
         super.fire(session, type, beforeAction);
         if (running != null && beforeAction) {
-            running.changeBegins(this, transaction(session));
+            ChangedRows changed = type == Trigger.INSERT
+                    ? null
+                    : new ChangedRows(session, this, mirror.keySpace().temporarySpace());
+            running.changeBegins(this, transaction(session), changed);
         }
         if (type == Trigger.INSERT && beforeAction) {
             checks.begins(session, this);
         }
+    }
+
+    /** Runs the triggers and checks that follow the rows in the file, after H2 has run those of its own list. */
+    private void finishChangedRows(SessionLocal session) {
+        ChangedRows changed = changedRows(session);
+        if (changed == null || changed.isEmpty()) {
+            return;
+        }
+        if (StatementEffects.hasTrigger(this, Trigger.UPDATE | Trigger.DELETE) || references.any() || isReferenced()) {
+            changed.forEach((oldRow, newRow) -> fireAfterRow(session, oldRow, newRow, false));
+        }
+        changed.close();
     }
 
     /** Returns the LOBs of the rows. */

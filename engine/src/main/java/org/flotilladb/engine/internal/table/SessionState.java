@@ -1,8 +1,10 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.ShortcutProbe.Restart;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
@@ -104,7 +106,33 @@ public final class SessionState extends SessionTransaction {
 
     /** Called after writes. */
     public void wrote(SessionLocal session) {
-        wrote(session, checks.step(session));
+        Object step = checks.step(session);
+        RunningCommand running = marks().areMany() ? RunningCommand.of(session) : null;
+        if (running != null) {
+            countMemory(running.sizeBytes());
+            step = Shortcut.SHARED_SAVEPOINT.countIf(step == null && running.isUndoneAsOne()) ? running : step;
+        }
+        wrote(session, step);
+    }
+
+    /** Runs the triggers and checks of a row. Their statements need entries in H2's undo log only until they have ended. */
+    boolean asOneWrite(SessionLocal session, BooleanSupplier triggers) {
+        if (!inTransaction() || !marks().areMany() || definition() != null) {
+            return triggers.getAsBoolean();
+        }
+        SavepointPositions.Checkpoint before = marks().checkpoint(session);
+        boolean result = triggers.getAsBoolean();
+        try {
+            if (inTransaction()) {
+                trim();
+                if (marks().removeSince(session, before)) {
+                    wrote(session);
+                }
+            }
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e);
+        }
+        return result;
     }
 
     @Override

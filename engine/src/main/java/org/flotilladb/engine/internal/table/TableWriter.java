@@ -1,6 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.flotilladb.engine.internal.catalog.ChangeLog;
 import org.flotilladb.engine.internal.catalog.DdlStatement;
@@ -14,7 +15,6 @@ import org.h2.engine.Database;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
 import org.h2.index.Index;
-import org.h2.result.LocalResult;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
 
@@ -131,15 +131,12 @@ final class TableWriter {
      *   <li>The second pass adds the new entries. So rows can exchange unique values.
      * </ol>
      *
-     * @param pairs each old row, followed by its new row
+     * @param pairs passes each old row with its new row, for each pass
      */
-    void updateAll(SessionLocal session, LocalResult pairs, Runnable checkCanceled, Consumer<Row> checkOldRow) {
-        while (pairs.next()) {
-            checkCanceled.run();
-            Row oldRow = pairs.currentRowForTable();
+    void updateAll(SessionLocal session, Consumer<BiConsumer<Row, Row>> pairs, Consumer<Row> checkOldRow) {
+        pairs.accept((oldRow, newRow) -> {
             checkOldRow.accept(oldRow);
-            pairs.next();
-            Row newRow = withKey(pairs.currentRowForTable(), oldRow);
+            setKey(newRow, oldRow);
             write(session, () -> {
                 List<Index> indexes = table.getIndexes();
                 for (int i = indexes.size() - 1; i >= 0; i--) {
@@ -150,13 +147,9 @@ final class TableWriter {
                 }
                 references.parentChanged(session, oldRow, newRow);
             });
-        }
-        pairs.reset();
-        while (pairs.next()) {
-            checkCanceled.run();
-            Row oldRow = pairs.currentRowForTable();
-            pairs.next();
-            Row newRow = withKey(pairs.currentRowForTable(), oldRow);
+        });
+        pairs.accept((oldRow, newRow) -> {
+            setKey(newRow, oldRow);
             write(session, () -> {
                 for (Index index : table.getIndexes()) {
                     if (changes(index, oldRow, newRow)) {
@@ -169,16 +162,15 @@ final class TableWriter {
                 log(session, oldRow, newRow);
             });
             table.state(session).countRows(statistics, 0, 1);
-        }
+        });
     }
 
-    private Row withKey(Row newRow, Row oldRow) {
+    private void setKey(Row newRow, Row oldRow) {
         int main = table.rowIndex().mainColumn();
         newRow.setKey(
                 main == SearchRow.ROWID_INDEX
                         ? oldRow.getKey()
                         : newRow.getValue(main).getLong());
-        return newRow;
     }
 
     private static boolean changes(Index index, Row oldRow, Row newRow) {

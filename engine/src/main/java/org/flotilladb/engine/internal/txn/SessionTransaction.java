@@ -527,6 +527,11 @@ public abstract class SessionTransaction {
         marks.wrote(session, keys().mark(), step);
     }
 
+    /** Counts the entries of H2's undo log, and the memory of a statement, against the limit of the transaction. */
+    protected void countMemory(long statementBytes) {
+        keys().countOtherMemory(marks.sizeBytes() + statementBytes);
+    }
+
     /** Undoes the writes after a position in the write buffer, because one of them has failed. */
     public void failed(long mark) {
         writesEnd();
@@ -550,7 +555,7 @@ public abstract class SessionTransaction {
     }
 
     /** Undoes the writes that H2 has rolled back. */
-    private void trim() {
+    protected void trim() {
         KeyTransaction tx = keys();
         if (tx.mark() == 0) {
             return;

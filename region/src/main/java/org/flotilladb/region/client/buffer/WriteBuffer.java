@@ -1,6 +1,7 @@
 package org.flotilladb.region.client.buffer;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -8,24 +9,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.TreeMap;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.common.ProtoBytes;
-import org.flotilladb.region.runtime.LateTimestamps;
 
 /**
- * The writes and locks of one transaction. Writes are kept in two orders: a log in the order of the calls, and an index
- * in key order. A savepoint position is a position in the log: a rollback to it removes the later writes. Locks granted
- * by leaders are separate, because they remain held after a rollback. Not thread-safe, except where stated.
+ * The writes and locks of one transaction. A savepoint position is a position in the {@link WriteHistory}: a rollback to it removes the
+ * later writes. Locks granted by leaders are separate, because they remain held after a rollback. Writes move to temporary files when
+ * they exceed their share of the {@link TransactionMemory}. Not thread-safe, except where stated.
  */
 public final class WriteBuffer {
     private static final int LARGE_KEYS = 10_000;
     private static final long LARGE_BYTES = 4 << 20;
 
-    /** The memory of a write besides its key and value: the record header, the index entry, and unused space. */
-    private static final int WRITE_OVERHEAD_BYTES = 40;
+    /** The memory of a lock besides its key: two entries here, and one in the leader, which is often in the same process. */
+    private static final int LOCK_OVERHEAD_BYTES = 230;
 
-    private static final int LOCK_OVERHEAD_BYTES = 100;
     /** Small transactions do not reserve memory. */
     private static final long UNRESERVED_BYTES = 64 << 10;
 
@@ -45,17 +45,20 @@ public final class WriteBuffer {
     }
 
     private final TransactionMemory memory;
-    private final WriteLog log = new WriteLog();
-    private final SortedKeyIndex order = new SortedKeyIndex(log);
+    private final WriteHistory history = new WriteHistory();
     /** Keys locked in the memory of their leader, with the timestamp above which a version is a conflict. */
     private final TreeMap<byte[], Long> held = new TreeMap<>(Arrays::compareUnsigned);
 
     private final InsertLocks insertLocks = new InsertLocks();
 
     private List<ByteString> ownedPrefixes = List.of();
-    private long bytes;
+    private long lockBytes;
+    private long otherBytes;
     private long takenBytes;
-    private int writeCount;
+
+    /** Why no temporary file could be created, as in a read-only container; or null. The writes then stay on the heap. */
+    private IOException noFiles;
+
     private boolean changesCatalog;
 
     public WriteBuffer(TransactionMemory memory) {
@@ -72,27 +75,34 @@ public final class WriteBuffer {
     // ---- reads -----------------------------------------------------------------------------------------------------
 
     public boolean isEmpty() {
-        return order.size() == 0 && held.isEmpty();
+        return history.isEmpty() && held.isEmpty();
     }
 
-    /** Whether the buffer contains writes, not only locks. */
+    /** Whether the buffer contains writes, not only locks. A spilled buffer counts as written. */
     public boolean hasWrites() {
-        return writeCount > 0;
+        return history.hasWrites();
+    }
+
+    /** Whether some writes are in temporary files. They cannot be read after {@link #giveBack}. Any thread. */
+    public boolean isSpilled() {
+        return history.isSpilled();
     }
 
     /** The approximate number of written and locked keys; a key that is both may count twice. */
     public int size() {
-        return order.size() + held.size();
+        return (int) Math.min(Integer.MAX_VALUE, history.size() + held.size());
     }
 
     /** Whether the transaction has so many keys or bytes that its locks need a longer time to live. */
     public boolean isLarge() {
-        return size() > LARGE_KEYS || bytes > LARGE_BYTES;
+        return size() > LARGE_KEYS
+                || history.recentBytes() + lockBytes > LARGE_BYTES
+                || history.fileBytes() > LARGE_BYTES;
     }
 
     /** The buffered change of a key, or null. */
     public Change get(byte[] key) {
-        Change change = isEmpty() ? null : change(key, order.find(key), held.get(key), true);
+        Change change = isEmpty() ? null : change(key, history.find(key), held.get(key), true);
         return change != null && !change.held && insertLocks.contains(key)
                 ? new Change(change.kind, change.value, change.forUpdateTs, true)
                 : change;
@@ -126,19 +136,19 @@ public final class WriteBuffer {
 
     /** Whether this transaction has written the key. */
     public boolean writes(byte[] key) {
-        long position = order.find(key);
-        return position != WriteLog.NO_RECORD && writes(log.kind(position));
+        BufferedWrite write = history.find(key);
+        return write != null && writes(write.kind());
     }
 
-    private Change change(byte[] key, long position, Long lockedTs, boolean withValue) {
-        if (position == WriteLog.NO_RECORD) {
+    private Change change(byte[] key, BufferedWrite write, Long lockedTs, boolean withValue) {
+        if (write == null) {
             return lockedTs == null ? null : new Change(MutationKind.LOCK, null, lockedTs, true);
         }
-        MutationKind kind = log.kind(position);
+        MutationKind kind = write.kind();
         return new Change(
                 lockedTs != null && kind == MutationKind.SHARED_LOCK ? MutationKind.LOCK : kind,
-                withValue ? log.value(position) : null,
-                insertLocks.forUpdateTs(key, log.forUpdateTs(position)),
+                withValue ? write.value().get() : null,
+                insertLocks.forUpdateTs(key, write.forUpdateTs()),
                 lockedTs != null);
     }
 
@@ -149,31 +159,20 @@ public final class WriteBuffer {
 
     /** As {@link #scan(byte[], byte[], boolean)}, at a savepoint position that has not been rolled back. */
     public BufferCursor scan(byte[] start, byte[] end, boolean reverse, long mark) {
-        return new BufferCursor(log, order, start, end, reverse, mark);
+        ScanBounds keys = new ScanBounds(start, end == null || end.length == 0 ? null : end, reverse);
+        return new BufferCursor(history.new Cursor(keys, mark));
     }
 
     /** Whether the key was written after a savepoint position that has not been rolled back. */
     public boolean changedSince(byte[] key, long mark) {
-        return order.find(key) >= mark;
-    }
-
-    /**
-     * The newest record of a key before a savepoint position.
-     *
-     * @param newest the newest record of the key
-     */
-    static long at(WriteLog log, long newest, long mark) {
-        long position = newest;
-        while (position >= mark) {
-            position = log.previous(position);
-        }
-        return position;
+        BufferedWrite write = history.find(key);
+        return write != null && write.position() >= mark;
     }
 
     // ---- writes ----------------------------------------------------------------------------------------------------
 
     private Change before(byte[] key) {
-        return change(key, order.find(key), held.get(key), false);
+        return change(key, history.find(key), held.get(key), false);
     }
 
     public void put(byte[] key, byte[] value, long forUpdateTs) {
@@ -198,11 +197,22 @@ public final class WriteBuffer {
         write(start, MutationKind.DROP_RANGE, end, ts(before(start), forUpdateTs));
     }
 
+    /** Whether another attempt could lock all these keys, and keep a list of them. Also after {@link #giveBack}. */
+    public boolean fitsLocks() {
+        return memory.allowsLocks(size() * (3L * LOCK_OVERHEAD_BYTES / 2));
+    }
+
+    /** Whether so many further locks stay within the share of the locks. */
+    public boolean hasRoomForLocks(int keys) {
+        return memory.allowsLocks(lockBytes + (long) keys * LOCK_OVERHEAD_BYTES);
+    }
+
     /** Adds a lock that the key's leader has granted. */
     public void lock(byte[] key, long forUpdateTs) {
         if (!held.containsKey(key)) {
             reserve(key.length + LOCK_OVERHEAD_BYTES);
             held.put(key, ts(before(key), forUpdateTs));
+            lockBytes += key.length + LOCK_OVERHEAD_BYTES;
             releaseInserted(List.of(key));
         }
     }
@@ -215,26 +225,26 @@ public final class WriteBuffer {
     public void lockInserted(byte[] key, long forUpdateTs, boolean isNewer) {
         if (!holds(key)) {
             insertLocks.add(key, forUpdateTs, isNewer);
-            bytes += LOCK_OVERHEAD_BYTES;
+            lockBytes += LOCK_OVERHEAD_BYTES;
         }
     }
 
     /** Removes locks that {@link #lock} has added. */
     public void unlock(List<byte[]> keys) {
         for (byte[] key : keys) {
-            bytes -= held.remove(key) != null ? key.length + LOCK_OVERHEAD_BYTES : 0;
+            lockBytes -= held.remove(key) != null ? key.length + LOCK_OVERHEAD_BYTES : 0;
         }
     }
 
     /** Gives the writes after a savepoint position the late timestamp of their statement. */
     public void confirm(long mark, long timestamp) {
-        log.replaceTimestamp(mark, LateTimestamps.PENDING, timestamp);
+        history.confirm(mark, timestamp);
     }
 
     /** Removes the locks of keys whose insert was undone. */
     public void releaseInserted(List<byte[]> keys) {
         for (byte[] key : keys) {
-            bytes -= insertLocks.remove(key) ? LOCK_OVERHEAD_BYTES : 0;
+            lockBytes -= insertLocks.remove(key) ? LOCK_OVERHEAD_BYTES : 0;
         }
     }
 
@@ -259,38 +269,73 @@ public final class WriteBuffer {
     }
 
     private void write(byte[] key, MutationKind kind, byte[] value, long forUpdateTs) {
-        reserve(key.length + (value == null ? 0L : value.length) + WRITE_OVERHEAD_BYTES);
-        long previous = order.find(key);
-        order.put(key, log.append(kind, key, value, forUpdateTs, previous));
-        writeCount += writes(kind) ? 1 : 0;
-        writeCount -= previous != WriteLog.NO_RECORD && writes(log.kind(previous)) ? 1 : 0;
+        if (!memory.allowsWrites(history.recentBytes())) {
+            spill();
+        }
+        reserve(key.length + (value == null ? 0L : value.length) + WriteHistory.WRITE_OVERHEAD_BYTES);
+        history.add(key, kind, value, forUpdateTs);
+    }
+
+    // ---- memory ----------------------------------------------------------------------------------------------------
+
+    /** The number of writes on the heap. */
+    public int recentWrites() {
+        return history.recentCount();
+    }
+
+    /** Moves the writes from the heap to a temporary file, if there can be one. Fails with TOO_LARGE if the file has no room. */
+    public void spill() {
+        TemporarySpace space = memory.temporarySpace();
+        if (space == null || noFiles != null || history.recentCount() == 0) {
+            return;
+        }
+        try {
+            history.spill(space);
+            keepReserved(Math.min(takenBytes, heapBytes()));
+        } catch (IOException e) {
+            noFiles = e;
+        }
+    }
+
+    /** Counts the memory that the caller holds for this transaction, in place of the last such number. */
+    public void countOtherMemory(long bytes) {
+        reserve(bytes - otherBytes);
+        otherBytes = bytes;
+    }
+
+    private long heapBytes() {
+        return history.heapBytes() + lockBytes + otherBytes;
     }
 
     /** Reserves memory before any change. */
     private void reserve(long added) {
-        long wanted = bytes + added;
-        memory.check(wanted);
+        long wanted = heapBytes() + added;
+        memory.check(wanted, noFiles);
         if (wanted > UNRESERVED_BYTES + takenBytes) {
             long more = Math.max(RESERVATION_BYTES, wanted - UNRESERVED_BYTES - takenBytes);
             memory.take(more);
             takenBytes += more;
         }
-        bytes = wanted;
     }
 
-    /** Releases the reserved memory at the end of the transaction. */
-    public void giveBack() {
-        if (takenBytes != 0) {
-            memory.giveBack(takenBytes);
-            takenBytes = 0;
+    private void keepReserved(long bytes) {
+        if (takenBytes != bytes) {
+            memory.giveBack(takenBytes - bytes);
+            takenBytes = bytes;
         }
+    }
+
+    /** Releases the reserved memory and the files at the end of the transaction. */
+    public void giveBack() {
+        keepReserved(0);
+        history.close();
     }
 
     // ---- savepoints ------------------------------------------------------------------------------------------------
 
     /** The current savepoint position. Each write increases it, a lock does not. */
     public long mark() {
-        return log.end();
+        return history.end();
     }
 
     /**
@@ -299,31 +344,19 @@ public final class WriteBuffer {
      * @return keys that were locked for an undone insert; the caller must release them
      */
     public List<byte[]> rollbackTo(long mark) {
-        if (mark == 0) {
-            log.clear();
-            order.clear();
-            writeCount = 0;
-            bytes = (long) insertLocks.size() * LOCK_OVERHEAD_BYTES;
-            held.keySet().forEach(key -> bytes += key.length + LOCK_OVERHEAD_BYTES);
-            return insertLocks.list();
-        }
+        // Undone writes in files are not read, so each lock must show that it still has a write.
+        boolean asksAll = !history.isInLog(mark);
         List<byte[]> undone = new ArrayList<>();
-        log.removeFrom(mark, position -> {
-            byte[] key = log.key(position);
-            long previous = log.previous(position);
-            if (previous == WriteLog.NO_RECORD) {
-                order.remove(key);
-                if (insertLocks.contains(key)) {
-                    undone.add(key);
-                }
-            } else {
-                order.put(key, previous);
+        history.rollbackTo(mark, key -> {
+            if (insertLocks.contains(key)) {
+                undone.add(key);
             }
-            bytes -= log.sizeBytes(position) + WRITE_OVERHEAD_BYTES;
-            writeCount -= writes(log.kind(position)) ? 1 : 0;
-            writeCount += previous != WriteLog.NO_RECORD && writes(log.kind(previous)) ? 1 : 0;
         });
-        return undone;
+        return asksAll
+                ? insertLocks.list().stream()
+                        .filter(key -> history.find(key) == null)
+                        .toList()
+                : undone;
     }
 
     // ---- the commit ------------------------------------------------------------------------------------------------
@@ -358,9 +391,9 @@ public final class WriteBuffer {
 
     private final class Mutations implements Iterator<Mutation> {
         private final boolean withValues;
-        private final SortedKeyIndex.Iteration writes = order.new Iteration(new byte[0], false);
+        private final WriteHistory.Cursor writes = history.new Cursor(ScanBounds.ALL, Long.MAX_VALUE);
         private final Iterator<Map.Entry<byte[], Long>> locks = held.entrySet().iterator();
-        private long position = writes.next();
+        private BufferedWrite write = writes.next();
         private Map.Entry<byte[], Long> lock = nextLock();
 
         Mutations(boolean withValues) {
@@ -373,7 +406,7 @@ public final class WriteBuffer {
 
         @Override
         public boolean hasNext() {
-            return position != WriteLog.NO_RECORD || lock != null;
+            return write != null || lock != null;
         }
 
         @Override
@@ -381,13 +414,10 @@ public final class WriteBuffer {
             if (!hasNext()) {
                 throw new NoSuchElementException();
             }
-            int first = lock == null
-                    ? -1
-                    : position == WriteLog.NO_RECORD ? 1 : Arrays.compareUnsigned(writes.key(), lock.getKey());
-            byte[] key = first <= 0 ? writes.key() : lock.getKey();
-            Change change = change(
-                    key, first <= 0 ? position : WriteLog.NO_RECORD, first >= 0 ? lock.getValue() : null, withValues);
-            position = first <= 0 ? writes.next() : position;
+            int first = lock == null ? -1 : write == null ? 1 : Arrays.compareUnsigned(write.key(), lock.getKey());
+            byte[] key = first <= 0 ? write.key() : lock.getKey();
+            Change change = change(key, first <= 0 ? write : null, first >= 0 ? lock.getValue() : null, withValues);
+            write = first <= 0 ? writes.next() : write;
             lock = first >= 0 ? nextLock() : lock;
             ByteString value = change.value == null ? ByteString.EMPTY : ProtoBytes.wrap(change.value);
             return Mutation.newBuilder()

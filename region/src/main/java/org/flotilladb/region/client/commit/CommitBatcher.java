@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.Optimization;
@@ -14,6 +15,7 @@ import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
+import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ConcurrentRequests;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
@@ -48,6 +50,7 @@ final class CommitBatcher {
     /** The part of {@link #whole} about which requests are sent. */
     private volatile List<Mutation> selected;
 
+    private final AtomicLong sentKeys = new AtomicLong();
     private volatile CompletableFuture<Void> remaining = CompletableFuture.completedFuture(null);
 
     CommitBatcher(RegionClient client, WriteBuffer buffer) {
@@ -119,20 +122,58 @@ final class CommitBatcher {
             boolean few = keys.size() <= AsyncCommitLimits.MAX_KEYS;
             return toRegions(keys, few ? keys.size() : MAX_CONCURRENT_REQUESTS, deadlineNs, request);
         }
-        Parts parts = new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
-        Iterator<Supplier<? extends CompletableFuture<?>>> requests = new Iterator<>() {
-            @Override
-            public boolean hasNext() {
-                return parts.hasNext();
-            }
+        return ConcurrentRequests.run(
+                () -> new PartRequests(values, last, deadlineNs, request), MAX_CONCURRENT_REQUESTS);
+    }
 
-            @Override
-            public Supplier<? extends CompletableFuture<?>> next() {
+    /** Reads each part from the buffer when its request can start. If a temporary file cannot be read, that request fails. */
+    private final class PartRequests implements Iterator<Supplier<? extends CompletableFuture<?>>> {
+        private final boolean values;
+        private final ByteString last;
+        private final LongSupplier deadlineNs;
+        private final Request request;
+
+        /** Null before the first request. A buffer that is sent in parts has a key. */
+        private Parts parts;
+
+        PartRequests(boolean values, ByteString last, LongSupplier deadlineNs, Request request) {
+            this.values = values;
+            this.last = last;
+            this.deadlineNs = deadlineNs;
+            this.request = request;
+        }
+
+        @Override
+        public boolean hasNext() {
+            return parts == null || parts.hasNext();
+        }
+
+        @Override
+        public Supplier<CompletableFuture<Void>> next() {
+            try {
+                parts = parts != null
+                        ? parts
+                        : new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
                 List<Mutation> part = parts.next();
-                return () -> toRegions(part, 1, deadlineNs, request);
+                return () -> toRegions(part, 1, deadlineNs, request).thenCompose(done -> partEnded(part.size()));
+            } catch (ClientException unreadable) {
+                return () -> CompletableFuture.failedFuture(unreadable);
             }
-        };
-        return ConcurrentRequests.run(() -> requests, MAX_CONCURRENT_REQUESTS);
+        }
+    }
+
+    /** How far a commit in several parts has come, or -1 for one in a single request. Each key is sent twice. Any thread. */
+    int percentDone() {
+        return whole != null ? -1 : (int) Math.min(99, 100 * sentKeys.get() / (2L * buffer.size()));
+    }
+
+    private CompletableFuture<Void> partEnded(int keys) {
+        sentKeys.addAndGet(keys);
+        // The thread of a response may run the loop of a Store, which must not wait for the next part to come from the
+        // disk.
+        return buffer.isSpilled()
+                ? client.later(0, () -> CompletableFuture.completedFuture(null))
+                : CompletableFuture.completedFuture(null);
     }
 
     /** Creates the request for some keys of a Region; null if no request is necessary. */

@@ -102,6 +102,11 @@ public final class TransactionCommitter {
         return committedTs;
     }
 
+    /** -1 unless the commit has several parts. An estimate, because the buffer may count a key several times. Any thread. */
+    public int percentDone() {
+        return batcher.percentDone();
+    }
+
     private void committedAsync(long commitTs) {
         committedTs = commitTs;
         counters.countAsync();

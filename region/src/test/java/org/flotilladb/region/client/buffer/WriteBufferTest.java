@@ -16,17 +16,23 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.MutationKind;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.LateTimestamps;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class WriteBufferTest {
     private final TransactionMemory memory = new TransactionMemory();
+    private final TemporarySpace space = TemporarySpace.unlimited();
     private final WriteBuffer buffer = new WriteBuffer(memory);
 
     @ParameterizedTest
@@ -187,15 +193,28 @@ class WriteBufferTest {
     }
 
     /** Applies random writes and rollbacks, and compares the buffer with a map that is copied at each savepoint. */
-    @Test
-    void bufferMatchesReferenceMapForRandomChanges() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void bufferMatchesReferenceMapForRandomChanges(boolean spills) {
+        memory.spillTo(space);
         long seed = Long.getLong("flotilla.seed", 1);
         Random random = new Random(seed);
         TreeMap<Integer, String> plain = new TreeMap<>();
         Deque<Map.Entry<Long, TreeMap<Integer, String>>> marks = new ArrayDeque<>();
         for (int step = 0; step < 60_000; step++) {
-            int key = random.nextInt(20_000);
-            if (random.nextInt(2000) == 0) {
+            int key = random.nextInt(random.nextInt(20) == 0 ? 3 : 20_000);
+            WriteBuffer.Change known = buffer.get(number(key));
+            assertEquals(plain.get(key), known == null ? null : valueText(known.value()), "seed " + seed);
+            if (spills && random.nextInt(200) == 0) {
+                buffer.spill();
+            } else if (random.nextInt(500) == 0) {
+                assertEquals(
+                        List.copyOf(plain.subMap(key, true, key + 300, false)
+                                .descendingMap()
+                                .values()),
+                        values(buffer.scan(number(key), number(key + 300), true)),
+                        "seed " + seed);
+            } else if (random.nextInt(2000) == 0) {
                 marks.push(Map.entry(buffer.mark(), new TreeMap<>(plain)));
             } else if (random.nextInt(4000) == 0 && !marks.isEmpty()) {
                 assertEquals(marks.peek().getValue(), rows(marks.peek().getKey()), "seed " + seed);
@@ -212,12 +231,100 @@ class WriteBufferTest {
             }
         }
         assertEquals(plain, rows(buffer.mark()), "seed " + seed);
-        assertEquals(plain.size(), buffer.size(), "seed " + seed);
+        assertTrue(spills ? buffer.size() > plain.size() : buffer.size() == plain.size(), "seed " + seed);
         Iterator<Mutation> mutations = buffer.mutations(false);
         for (int key : plain.keySet()) {
             assertArrayEquals(number(key), mutations.next().getKey().toByteArray(), "seed " + seed);
         }
         assertFalse(mutations.hasNext());
+        buffer.giveBack();
+        assertEquals(0, space.usedBytes());
+    }
+
+    private static List<String> values(BufferCursor cursor) {
+        List<String> values = new ArrayList<>();
+        while (cursor.next()) {
+            values.add(valueText(cursor.value()));
+        }
+        return values;
+    }
+
+    private static String valueText(byte[] value) {
+        return value == null ? "deleted" : text(value);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1 2 3 4", "true, 4 3 2 1"})
+    void cursorContinuesWhileItsRowsMoveToFiles(boolean reverse, String expected) {
+        memory.spillTo(space);
+        for (int key = 1; key <= 4; key++) {
+            buffer.put(number(key), bytes(String.valueOf(key)), 0);
+        }
+        List<String> seen = new ArrayList<>();
+        for (BufferCursor cursor = buffer.scan(number(0), null, reverse); cursor.next(); ) {
+            seen.add(text(cursor.value()));
+            for (int key = 0; key <= 5; key++) {
+                buffer.put(number(key), bytes("later"), 0);
+                buffer.spill();
+            }
+        }
+        assertEquals(expected, String.join(" ", seen));
+    }
+
+    @Test
+    void lateTimestampReachesOnlyTheWritesOfItsStatementInFiles() {
+        memory.spillTo(space);
+        for (int statement = 1; statement <= 3; statement++) {
+            long mark = buffer.mark();
+            for (int row = 0; row < 5; row++) {
+                buffer.put(number(10 * statement + row), bytes("v"), LateTimestamps.PENDING);
+                buffer.spill();
+            }
+            assertEquals(
+                    LateTimestamps.PENDING, buffer.get(number(10 * statement)).forUpdateTs());
+            buffer.confirm(mark, 100L * statement);
+        }
+        List<Long> timestamps = new ArrayList<>();
+        buffer.mutations(false).forEachRemaining(each -> timestamps.add(each.getForUpdateTs()));
+        assertEquals(
+                LongStream.range(0, 15).map(row -> 100 * (row / 5 + 1)).boxed().toList(), timestamps);
+    }
+
+    @Test
+    void rollbackIntoFileReleasesOnlyTheLocksOfUndoneInserts() {
+        memory.spillTo(space);
+        buffer.insert(bytes("kept"), bytes("1"), 0);
+        buffer.lockInserted(bytes("kept"), 0, false);
+        long mark = buffer.mark();
+        buffer.insert(bytes("undone"), bytes("1"), 0);
+        buffer.lockInserted(bytes("undone"), 0, false);
+        buffer.spill();
+        buffer.put(bytes("other"), bytes("1"), 0);
+        long inLog = buffer.mark();
+        buffer.put(bytes("kept"), bytes("2"), 0);
+
+        assertEquals(List.of(), buffer.rollbackTo(inLog));
+        assertEquals(
+                List.of("undone"),
+                buffer.rollbackTo(mark).stream().map(key -> text(key)).toList());
+        assertEquals(mark, buffer.mark());
+        buffer.rollbackTo(0);
+        assertTrue(buffer.isEmpty());
+        assertEquals(0, space.usedBytes());
+    }
+
+    @Test
+    void writeAboveTemporaryLimitFailsWithoutChange() {
+        memory.limit(1 << 20, 8 << 20);
+        memory.spillTo(new TemporarySpace(3 << 20, "THE_SETTING"));
+        byte[] large = new byte[900 << 10];
+        for (int i = 0; i < 4; i++) {
+            buffer.put(number(i), large, 0);
+        }
+        ClientException failure = assertThrows(ClientException.class, () -> buffer.put(number(4), large, 0));
+        assertEquals(FailureKind.TOO_LARGE, failure.kind());
+        assertTrue(failure.getMessage().contains("raise THE_SETTING"), failure.getMessage());
+        assertEquals(Set.of(0, 1, 2, 3), rows(buffer.mark()).keySet());
     }
 
     private static byte[] number(int key) {
@@ -228,7 +335,7 @@ class WriteBufferTest {
         TreeMap<Integer, String> rows = new TreeMap<>();
         BufferCursor cursor = buffer.scan(new byte[0], null, false, mark);
         while (cursor.next()) {
-            rows.put(ByteBuffer.wrap(cursor.key()).getInt(), cursor.value() == null ? "deleted" : text(cursor.value()));
+            rows.put(ByteBuffer.wrap(cursor.key()).getInt(), valueText(cursor.value()));
         }
         return rows;
     }

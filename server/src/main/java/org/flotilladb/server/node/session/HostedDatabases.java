@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.flotilladb.base.TemporarySpace;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.NewDatabases;
 import org.flotilladb.driver.keyspace.KeyScope;
@@ -57,17 +58,21 @@ final class HostedDatabases implements AutoCloseable {
             Runnable release) {}
 
     private final Supplier<KeySpace> cluster;
+    private final TemporarySpace temporarySpace;
     private final Map<DatabaseKey, Hosted> open = new HashMap<>();
     private volatile byte @Nullable [] secret;
 
-    HostedDatabases(Supplier<KeySpace> cluster) {
+    HostedDatabases(Supplier<KeySpace> cluster, long temporaryBytes) {
         this.cluster = cluster;
+        this.temporarySpace = new TemporarySpace(
+                temporaryBytes, "--max-temporary-bytes of the node, if its disk has twice that room");
     }
 
     /** @param rights null if the connection needs no login, or is that of a node */
     Admitted admit(OpenSession request, @Nullable UserRights rights) throws SQLException {
         RegionKeySpace all = (RegionKeySpace) cluster.get();
         all.client().memory().limit(SessionLimits.HEAP_BYTES / 8, SessionLimits.HEAP_BYTES / 6);
+        all.client().memory().spillTo(temporarySpace);
         KeyScope scope = rights == null ? KeyScope.ALL : rights.scope();
         String name = rights == null || scope.number() == 0
                 ? request.getDatabase()

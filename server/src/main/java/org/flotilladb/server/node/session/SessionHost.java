@@ -70,7 +70,7 @@ public final class SessionHost implements AutoCloseable {
         this.limits = limits;
         this.address = address;
         this.nodes = nodes;
-        this.databases = new HostedDatabases(cluster);
+        this.databases = new HostedDatabases(cluster, limits.usableTemporaryBytes());
         if (serves()) {
             timer.start();
         }

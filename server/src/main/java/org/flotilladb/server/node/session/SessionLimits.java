@@ -1,12 +1,14 @@
 package org.flotilladb.server.node.session;
 
+import java.io.File;
+
 /**
  * What the sessions of clients may take from a node.
  *
  * @param maxSessions how many it keeps at a time; 0: it opens none. An idle session needs no place, because its client can open it again
  * @param idleTransactionMs after this time without a request, a transaction is rolled back
  * @param answerTimeoutMs a client that stops reading keeps a thread and a result for this time
- * @param temporaryBytes for the files of large results and parameters
+ * @param temporaryBytes for the files of large results and parameters, and once more for those of large transactions
  */
 public record SessionLimits(int maxSessions, long idleTransactionMs, long answerTimeoutMs, long temporaryBytes) {
 
@@ -20,8 +22,17 @@ public record SessionLimits(int maxSessions, long idleTransactionMs, long answer
 
     public static final SessionLimits NO_SESSIONS = DEFAULT.withMaxSessions(0);
 
+    /** The data may be on the same disk, so the files get at most half of what is free there now. */
+    long usableTemporaryBytes() {
+        return Math.min(temporaryBytes, new File(System.getProperty("java.io.tmpdir")).getUsableSpace() / 2);
+    }
+
     public SessionLimits withMaxSessions(int count) {
         return new SessionLimits(count, idleTransactionMs, answerTimeoutMs, temporaryBytes);
+    }
+
+    public SessionLimits withTemporaryBytes(long sizeBytes) {
+        return new SessionLimits(maxSessions, idleTransactionMs, answerTimeoutMs, sizeBytes);
     }
 
     public SessionLimits withIdleTransactionMs(long timeoutMs) {

@@ -1,7 +1,6 @@
 package org.flotilladb.server.node.session;
 
 import com.sun.management.ThreadMXBean;
-import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
@@ -75,9 +74,7 @@ final class StatementWatch {
     private long liveBytes;
 
     StatementWatch(SessionLimits limits) {
-        // The data may be on the same disk.
-        long freeBytes = new File(System.getProperty("java.io.tmpdir")).getUsableSpace();
-        this.maxTemporaryBytes = Math.min(limits.temporaryBytes(), freeBytes / 2);
+        this.maxTemporaryBytes = limits.usableTemporaryBytes();
     }
 
     /** Returns whether the heap is too full. */

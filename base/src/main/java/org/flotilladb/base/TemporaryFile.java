@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.lob;
+package org.flotilladb.base;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -15,28 +15,35 @@ public final class TemporaryFile implements AutoCloseable {
     /** If unused files may use more disk space than this, a garbage collection is requested to find them. */
     private static final long COLLECT_ABOVE_BYTES = 2L << 30;
 
-    private static final AtomicLong ALL_BYTES = new AtomicLong();
+    private static final TemporarySpace COLLECTED = TemporarySpace.unlimited();
 
     /** Not a FileChannel, because the interrupt of one reading thread would close it for all. */
     private final RandomAccessFile file;
 
+    private final TemporarySpace space;
     private final AtomicLong sizeBytes = new AtomicLong();
     private final Cleaner.Cleanable cleanable;
 
-    public TemporaryFile(String suffix) throws IOException {
-        if (ALL_BYTES.get() > COLLECT_ABOVE_BYTES) {
+    /** For a file whose user may never close it. */
+    public static TemporaryFile collected(String suffix) throws IOException {
+        if (COLLECTED.usedBytes() > COLLECT_ABOVE_BYTES) {
             System.gc();
         }
+        return new TemporaryFile(suffix, COLLECTED);
+    }
+
+    public TemporaryFile(String suffix, TemporarySpace space) throws IOException {
+        this.space = space;
         Path path = Files.createTempFile("flotilla-", suffix);
         file = new RandomAccessFile(path.toFile(), "rw");
         delete(path);
         RandomAccessFile closing = file;
         AtomicLong taken = sizeBytes;
-        cleanable = Unreachable.register(this, () -> close(closing, path, taken));
+        cleanable = Unreachable.register(this, () -> close(closing, path, space, taken));
     }
 
-    private static void close(RandomAccessFile file, Path path, AtomicLong taken) {
-        ALL_BYTES.addAndGet(-taken.get());
+    private static void close(RandomAccessFile file, Path path, TemporarySpace space, AtomicLong taken) {
+        space.giveBack(taken.get());
         try {
             file.close();
         } catch (IOException e) {
@@ -53,9 +60,9 @@ public final class TemporaryFile implements AutoCloseable {
         }
     }
 
-    /** The size of all such files of this process. */
+    /** The size of all {@link #collected} files of this process. */
     public static long allBytes() {
-        return ALL_BYTES.get();
+        return COLLECTED.usedBytes();
     }
 
     public long sizeBytes() {
@@ -63,10 +70,15 @@ public final class TemporaryFile implements AutoCloseable {
     }
 
     public synchronized void append(byte[] bytes, int offset, int length) throws IOException {
-        file.seek(sizeBytes.get());
-        file.write(bytes, offset, length);
+        space.take(length);
+        try {
+            file.seek(sizeBytes.get());
+            file.write(bytes, offset, length);
+        } catch (IOException e) {
+            space.giveBack(length);
+            throw e;
+        }
         sizeBytes.addAndGet(length);
-        ALL_BYTES.addAndGet(length);
     }
 
     /** Reads {@code length} bytes, or those up to the end. Returns their number, or -1 at the end. */
@@ -81,7 +93,7 @@ public final class TemporaryFile implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         cleanable.clean();
     }
 }

@@ -1,0 +1,41 @@
+package org.flotilladb.engine.internal.h2;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.flotilladb.engine.ShortcutProbe;
+import org.h2.command.dml.MergeUsing;
+
+/**
+ * The rows that a MERGE has matched, because none may match twice. H2's own set needs 60 bytes for each row, so its content moves to a
+ * bitmap here. Used by the thread of the session.
+ */
+final class MergedRows {
+    private static final int MAX_ROWS_IN_H2 = 1024;
+    private static final int ENTRY_BYTES = 80;
+
+    private final Set<Long> inH2;
+
+    /** One bit for each of 64 consecutive row numbers. */
+    private final Map<Long, Long> words = new HashMap<>();
+
+    @SuppressWarnings("unchecked")
+    MergedRows(MergeUsing statement) {
+        inH2 = (Set<Long>) H2Fields.MERGED_ROWS.get(statement);
+    }
+
+    /** Called before H2 adds a row to its set. A row that has matched before returns to that set, so that H2 reports it. */
+    void matches(long rowNumber) {
+        if (inH2.size() >= ShortcutProbe.rows(MAX_ROWS_IN_H2)) {
+            inH2.forEach(number -> words.merge(number >> 6, 1L << number, (a, b) -> a | b));
+            inH2.clear();
+        }
+        if ((words.getOrDefault(rowNumber >> 6, 0L) & (1L << rowNumber)) != 0) {
+            inH2.add(rowNumber);
+        }
+    }
+
+    long sizeBytes() {
+        return (long) words.size() * ENTRY_BYTES;
+    }
+}
