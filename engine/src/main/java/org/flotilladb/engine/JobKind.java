@@ -9,5 +9,7 @@ public enum JobKind {
     /** A backup. Only a process that has its files can continue it. */
     BACKUP,
     /** An import. Only a process that has its file can continue it. */
-    IMPORT
+    IMPORT,
+    /** An UPDATE or DELETE in small transactions. Any process continues it. */
+    BATCHES
 }

@@ -179,6 +179,8 @@ public record FlotillaMetric(
                     .of("regions_incomplete"),
             gauge(SURVEY, "jobs.unfinished", NONE, "Jobs of all databases that have not ended")
                     .of("jobs_unfinished"),
+            gauge(SURVEY, "schedules.failed", NONE, "Scheduled statements whose last run has failed")
+                    .of("schedules_failed"),
             gauge(SURVEY, "backup.age", MS, "Longest time since the last backup of a database with a schedule")
                     .of("backup_age_ms"),
             gauge(

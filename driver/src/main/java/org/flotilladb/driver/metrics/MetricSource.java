@@ -56,6 +56,7 @@ public final class MetricSource {
         BackgroundWork work = BackgroundWork.of(cluster);
         values.put("jobs_unfinished", work.unfinishedJobs());
         values.put("backups_failed", work.failedSchedules());
+        values.put("schedules_failed", work.failedStatements());
         if (work.backupAgeMs() >= 0) {
             values.put("backup_age_ms", work.backupAgeMs());
         }

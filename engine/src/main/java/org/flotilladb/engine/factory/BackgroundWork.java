@@ -6,6 +6,7 @@ import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.internal.job.JobSchedule;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /**
@@ -13,8 +14,9 @@ import org.flotilladb.engine.keyspace.KeySpace;
  *
  * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
  * @param failedSchedules the schedules whose last backup has failed
+ * @param failedStatements the scheduled statements whose last run has failed
  */
-public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedSchedules) {
+public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedSchedules, long failedStatements) {
 
     /** Blocks, and throws the errors of the key space. */
     public static BackgroundWork of(KeySpace keySpace) {
@@ -33,7 +35,10 @@ public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedS
                             .orElse(-1),
                     schedules.stream()
                             .filter(ScheduleFunctions.ScheduleAge::hasFailed)
-                            .count());
+                            .count(),
+                    databases.stream()
+                            .mapToLong(id -> JobSchedule.failedCount(reader, id))
+                            .sum());
         });
     }
 }

@@ -14,6 +14,7 @@ import org.flotilladb.engine.internal.admin.SessionFunctions;
 import org.flotilladb.engine.internal.admin.StalenessFunction;
 import org.flotilladb.engine.internal.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.backup.SessionBackups;
+import org.flotilladb.engine.internal.batch.BatchFunctions;
 import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.flotilladb.engine.internal.check.RebuildFunction;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -55,6 +56,9 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_CANCEL", SessionFunctions.class, "cancel"),
             new Function("FLOTILLA_TERMINATE", SessionFunctions.class, "terminate"),
             new Function("FLOTILLA_CANCEL_JOB", JobFunctions.class, "cancel"),
+            new Function("FLOTILLA_IN_BATCHES", BatchFunctions.class, "inBatches"),
+            new Function("FLOTILLA_SCHEDULE", BatchFunctions.class, "schedule"),
+            new Function("FLOTILLA_UNSCHEDULE", BatchFunctions.class, "unschedule"),
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
             new Function("FLOTILLA_SCHEDULE_BACKUP", ScheduleFunctions.class, "schedule"),
             new Function("FLOTILLA_UNSCHEDULE_BACKUP", ScheduleFunctions.class, "unschedule"),

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
+import org.flotilladb.engine.internal.batch.BatchScheduler;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -53,6 +54,7 @@ public final class DatabaseOpener {
         FlotillaDatabase database =
                 new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
         database.jobs().continueSchemaChangesWith(job -> OnlineChanges.continueJob(database, job));
+        database.jobs().lookForBatchesWith(new BatchScheduler(database)::look);
         return database;
     }
 }

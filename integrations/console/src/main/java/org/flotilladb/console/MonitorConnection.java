@@ -42,6 +42,7 @@ final class MonitorConnection implements AutoCloseable {
             Map.entry(
                     "statements", "SELECT * FROM FLOTILLA.STATEMENTS ORDER BY TOTAL_MS DESC FETCH FIRST 200 ROWS ONLY"),
             Map.entry("jobs", "SELECT * FROM FLOTILLA.JOBS ORDER BY STARTED DESC FETCH FIRST 200 ROWS ONLY"),
+            Map.entry("schedules", "SELECT * FROM FLOTILLA.SCHEDULES"),
             Map.entry("backups", "SELECT * FROM FLOTILLA_BACKUP_STATUS()"),
             Map.entry(
                     "columns",

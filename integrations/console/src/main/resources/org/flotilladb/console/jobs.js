@@ -1,4 +1,4 @@
-// Schema changes, imports and backups, and the schedules of backups.
+// Schema changes, imports, backups and statements in batches, and their schedules.
 import { attempt, query } from './api.js';
 import { badge, button, card, code, confirmAction, element, meter, note, show, table } from './elements.js';
 import { duration } from './format.js';
@@ -13,12 +13,19 @@ const cancel = job => confirmAction(`Cancel job ${job.JOB_ID}?`, element('pre', 
 async function refresh() {
   const all = await attempt('jobs');
   const backups = await attempt('backups');
+  const schedules = await attempt('schedules');
   show(root, card('Backup schedules', table(backups, ['No backups are scheduled. To take one each hour and keep 24: ', code("CALL FLOTILLA_SCHEDULE_BACKUP('/backups', '1h', 24)")], [
     ['Database', each => each.DATABASE_NAME],
     ['Schedule', each => each.SCHEDULE],
     ['Last backup', each => [state(each), each.AGE_SECONDS != null && ` ${duration(1000 * each.AGE_SECONDS)} ago`], 'unbroken'],
     ['Result', each => each.MESSAGE],
-  ])), card('Jobs', table(all, 'There are no jobs. Schema changes, imports and backups appear here.', [
+  ])), card('Scheduled statements', table(schedules, ['No statements are scheduled. To let rows expire: ', code("CALL FLOTILLA_SCHEDULE('old visits', '10min', 'DELETE FROM visits WHERE expires < CURRENT_TIMESTAMP')")], [
+    ['Name', each => each.SCHEDULE_NAME],
+    ['Every', each => duration(1000 * each.INTERVAL_SECONDS), 'unbroken'],
+    ['Statement', each => [code(each.STATEMENT), each.LAST_ERROR && element('p.error', each.LAST_ERROR)], 'statement'],
+    ['Last run', each => [state({ STATE: each.LAST_STATE }), ' ', each.LAST_ENDED?.replace(/\.\d+/, '')], 'unbroken'],
+    ['Rows', each => each.LAST_ROWS, 'number'],
+  ])), card('Jobs', table(all, 'There are no jobs. Schema changes, imports, backups and statements in batches appear here.', [
     ['Job', job => [element('strong', job.JOB_ID), ' ', job.KIND.toLowerCase()]],
     ['Description', job => [code(job.DESCRIPTION), job.ERROR && element('p.error', job.ERROR)], 'statement'],
     ['State', state],

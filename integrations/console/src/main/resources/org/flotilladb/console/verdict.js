@@ -22,7 +22,7 @@ function* nodeFindings(health, { stores = [], replication = [] }) {
   }
 }
 
-function* workFindings({ instances = [], sessions = [], idleHolders = [], backups = [], jobs = [] }) {
+function* workFindings({ instances = [], sessions = [], idleHolders = [], backups = [], jobs = [], schedules = [] }) {
   for (const session of idleHolders) {
     yield warning(`Session ${session.SESSION_ID} holds locks and runs no statement. Its transaction is ${duration(session.TRANSACTION_MS)} old.`,
       `It belongs to ${session.INSTANCE}, which may have forgotten a commit. Writers of its rows fail until it ends.`, 'sessions');
@@ -34,6 +34,9 @@ function* workFindings({ instances = [], sessions = [], idleHolders = [], backup
   }
   for (const backup of backups.filter(each => each.STATE === 'FAILED')) {
     yield warning(`The last backup of ${backup.DATABASE_NAME} has failed.`, `Remove the cause before the next attempt: ${backup.MESSAGE}`, 'jobs');
+  }
+  for (const schedule of schedules.filter(each => each.LAST_STATE === 'FAILED')) {
+    yield warning(`The last run of the schedule '${schedule.SCHEDULE_NAME}' has failed.`, `Remove the cause before the next run: ${schedule.LAST_ERROR}`, 'jobs');
   }
   for (const job of jobs.filter(each => each.STATE === 'INTERRUPTED')) {
     yield warning(`Job ${job.JOB_ID} is interrupted.`, 'If no process continues it, repeat its command or cancel it.', 'jobs');

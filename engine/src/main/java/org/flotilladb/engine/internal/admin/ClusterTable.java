@@ -9,6 +9,7 @@ import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
@@ -79,7 +80,7 @@ final class ClusterTable extends VirtualTable {
 
     private Iterator<Value[]> rows(SessionLocal session) {
         if (needsAdmin) {
-            session.getUser().checkAdmin();
+            BatchThread.checkAdmin(session);
         }
         ValueTimestampTimeZone began = session.getCommandStartOrEnd();
         Kept known = kept.get(session);

@@ -121,6 +121,7 @@ public final class ClusterTables {
                         .names().stream().map(name -> new Value[] {text(name)}).iterator(),
                 column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
+        addForAll("SCHEDULES", FEW, ScheduleRows::of, ScheduleRows.columns());
         addForAll("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns());
         addForAll("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns());
         addForAll("LOCKS", MANY, ActivityRows::locks, ActivityRows.lockColumns());

@@ -11,6 +11,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.definition.UnloadedTable;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyBytes;
@@ -44,7 +45,7 @@ public final class FlotillaFunctions {
     public static <T> T asAdmin(Connection connection, AdminWork<T> work) throws SQLException {
         SessionLocal session = H2Sessions.of(connection);
         try {
-            session.getUser().checkAdmin();
+            BatchThread.checkAdmin(session);
             return work.run(session);
         } catch (KeySpaceException e) {
             throw SqlErrorConverter.convert(e).getSQLException();

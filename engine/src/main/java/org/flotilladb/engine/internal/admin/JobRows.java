@@ -78,15 +78,15 @@ final class JobRows {
                 : ValueInteger.get((int) (100.0 * progress.done() / progress.total()));
     }
 
-    private static Value text(String text) {
+    static Value text(String text) {
         return text.isEmpty() ? ValueNull.INSTANCE : ValueVarchar.get(text);
     }
 
-    private static Value number(long number) {
+    static Value number(long number) {
         return number == 0 ? ValueNull.INSTANCE : ValueBigint.get(number);
     }
 
-    private static Value time(long ms) {
+    static Value time(long ms) {
         return ms == 0 ? ValueNull.INSTANCE : JSR310Utils.instantToValue(Instant.ofEpochMilli(ms));
     }
 }

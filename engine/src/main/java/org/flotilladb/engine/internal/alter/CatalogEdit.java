@@ -16,7 +16,7 @@ import org.flotilladb.engine.keyspace.TransactionMode;
  * One change of the catalog by a job. It holds the lock on the catalog from its creation. All sessions, also those of this
  * process, treat it like a DDL statement of another process. Used by one thread.
  */
-final class CatalogEdit implements AutoCloseable {
+public final class CatalogEdit implements AutoCloseable {
 
     private static final long FENCE_TIMEOUT_MS = 10_000;
 
@@ -26,7 +26,7 @@ final class CatalogEdit implements AutoCloseable {
     private final long lockTimeoutMs;
     private boolean isCommitted;
 
-    CatalogEdit(FlotillaDatabase database, long lockTimeoutMs) {
+    public CatalogEdit(FlotillaDatabase database, long lockTimeoutMs) {
         this.database = database;
         this.lockTimeoutMs = lockTimeoutMs;
         this.transaction = database.keySpace()
@@ -42,7 +42,7 @@ final class CatalogEdit implements AutoCloseable {
         transaction.beginStatement();
     }
 
-    KeyTransaction transaction() {
+    public KeyTransaction transaction() {
         return transaction;
     }
 
@@ -106,7 +106,7 @@ final class CatalogEdit implements AutoCloseable {
         });
     }
 
-    void commit() {
+    public void commit() {
         change.announce();
         change.complete(transaction);
         transaction.commit();

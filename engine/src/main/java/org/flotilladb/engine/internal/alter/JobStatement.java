@@ -16,13 +16,13 @@ import org.h2.mode.DefaultNullOrdering;
 import org.h2.util.TimeZoneProvider;
 
 /**
- * A DDL statement with the settings of its session, so that every process reads the text in the same way.
+ * The statement of a job with the settings of its session, so that every process reads the text in the same way.
  *
  * @param urlSettings the settings of the URL that affect names and values
  * @param searchPath empty if the session has none
  * @param nonKeywords null if the session has none
  */
-record JobStatement(
+public record JobStatement(
         String sql,
         String user,
         Map<String, String> urlSettings,
@@ -45,7 +45,7 @@ record JobStatement(
             "IGNORE_CATALOGS",
             "ZERO_BASED_ENUMS");
 
-    static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {
+    public static JobStatement of(String sql, FlotillaDatabase database, SessionLocal session) {
         String[] searchPath = session.getSchemaSearchPath();
         return new JobStatement(
                 sql,
@@ -70,6 +70,17 @@ record JobStatement(
     void applyTo(SessionLocal session) {
         session.getDatabase().setMode(Mode.getInstance(mode));
         session.getDatabase().setDefaultNullOrdering(DefaultNullOrdering.valueOf(nullOrdering));
+        applyToSession(session);
+    }
+
+    /** Whether the settings that all sessions of a process share are those of the statement. */
+    public boolean fitsProcess(FlotillaDatabase database, SessionLocal session) {
+        JobStatement here = of(sql, database, session);
+        return urlSettings.equals(here.urlSettings) && mode.equals(here.mode) && nullOrdering.equals(here.nullOrdering);
+    }
+
+    /** Leaves the settings of the process as they are. */
+    public void applyToSession(SessionLocal session) {
         session.setCurrentSchemaName(schema);
         session.setSchemaSearchPath(searchPath.isEmpty() ? null : searchPath.toArray(String[]::new));
         session.setTimeZone(TimeZoneProvider.ofId(timeZone));
@@ -89,7 +100,7 @@ record JobStatement(
         return query == null ? sql : sql.substring(0, sql.lastIndexOf(query)) + query + "\nWITH NO DATA";
     }
 
-    void write(RowWriter out) {
+    public void write(RowWriter out) {
         List.of(sql, user).forEach(out::text);
         out.number(urlSettings.size());
         urlSettings.forEach((name, value) -> List.of(name, value).forEach(out::text));
@@ -102,7 +113,7 @@ record JobStatement(
         out.number(truncatesLargeLength ? 1 : 0);
     }
 
-    static JobStatement read(RowReader in) {
+    public static JobStatement read(RowReader in) {
         return new JobStatement(
                 in.text(),
                 in.text(),

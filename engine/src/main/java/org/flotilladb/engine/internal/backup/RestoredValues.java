@@ -6,12 +6,14 @@ import java.util.List;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRecord;
+import org.flotilladb.engine.internal.job.JobSchedule;
 
 /** Changes the few values of a backup that would make the restored database act by itself. Used by one thread. */
 final class RestoredValues {
     private static final PortableKeys PORTABLE = new PortableKeys(1);
     private static final byte[] JOBS = PORTABLE.toPortable(CatalogKeys.jobs(1));
     private static final byte[] SCHEDULE = PORTABLE.toPortable(CatalogKeys.backupSchedule(1));
+    private static final byte[] SCHEDULES = PORTABLE.toPortable(CatalogKeys.schedule(1, ""));
 
     private final boolean keepsSchedule;
     private final List<String> notes = new ArrayList<>();
@@ -32,7 +34,17 @@ final class RestoredValues {
         if (Arrays.equals(key, SCHEDULE)) {
             schedule = BackupSchedule.of(value);
         }
+        JobSchedule statement = PortableKeys.startsWith(key, SCHEDULES) ? JobSchedule.of(value) : null;
+        if (statement != null) {
+            notes.add("The schedule '" + statement.name() + "' continues in the restored database: " + statement.sql());
+        }
         JobRecord job = PortableKeys.startsWith(key, JOBS) ? JobRecord.of(value) : null;
+        if (job != null && !job.hasEnded() && job.is(JobKind.BATCHES)) {
+            // The restore may be meant to undo this very statement.
+            notes.add("This statement had run only in part at the time of the backup, and is cancelled: "
+                    + job.description());
+            return job.ended(JobRecord.State.CANCELLED, "").toBytes();
+        }
         if (job == null || job.hasEnded() || !job.is(JobKind.SCHEMA_CHANGE)) {
             return value;
         }

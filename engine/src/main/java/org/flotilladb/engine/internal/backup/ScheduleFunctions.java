@@ -5,12 +5,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
@@ -18,6 +15,8 @@ import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.BatchThread;
+import org.flotilladb.engine.internal.job.ScheduleInterval;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -26,8 +25,6 @@ import org.h2.tools.SimpleResultSet;
 
 /** The SQL functions that set and show the schedule of backups. Their changes are not a part of the transaction. */
 public final class ScheduleFunctions {
-    private static final Pattern INTERVAL = Pattern.compile("([1-9]\\d{0,5}) *(s|min|h|d)");
-    private static final Map<String, Integer> UNIT_SECONDS = Map.of("s", 1, "min", 60, "h", 3600, "d", 86_400);
     private static final int MAX_KEEP = 10_000;
 
     private ScheduleFunctions() {}
@@ -37,20 +34,13 @@ public final class ScheduleFunctions {
             throws SQLException {
         FlotillaDatabase database = administered(connection);
         BackupPlace place = BackupPaths.place(directory);
-        Matcher parts = INTERVAL.matcher(String.valueOf(interval).strip().toLowerCase(Locale.ROOT));
-        if (!parts.matches()) {
-            throw SqlErrorConverter.invalid(
-                    "'" + interval + "' is no interval: use a number with a unit, such as 30s, 15min, 1h or 1d.");
-        }
+        long intervalSeconds = ScheduleInterval.seconds(interval);
         if (keep == null || keep < 1 || keep > MAX_KEEP) {
             throw SqlErrorConverter.invalid(
                     "The number of backups to keep must be from 1 to " + MAX_KEEP + ", it is " + keep + ".");
         }
-        BackupSchedule schedule = new BackupSchedule(
-                place.toString(),
-                Long.parseLong(parts.group(1)) * UNIT_SECONDS.get(parts.group(2)),
-                keep,
-                System.currentTimeMillis());
+        BackupSchedule schedule =
+                new BackupSchedule(place.toString(), intervalSeconds, keep, System.currentTimeMillis());
         BackupErrors.converted(place, () -> {
             AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
             return null;
@@ -87,7 +77,7 @@ public final class ScheduleFunctions {
     private static FlotillaDatabase administered(Connection connection) throws SQLException {
         SessionLocal session = H2Sessions.of(connection);
         return BackupErrors.converted(null, () -> {
-            session.getUser().checkAdmin();
+            BatchThread.checkAdmin(session);
             return CatalogMirror.of(session).owner();
         });
     }

@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
@@ -77,7 +78,7 @@ public final class SessionBackups implements DatabaseBackups {
 
     private static BackupJob job(SessionLocal local, BackupListener listener) throws SQLException {
         try {
-            local.getUser().checkAdmin();
+            BatchThread.checkAdmin(local);
             CatalogMirror mirror = CatalogMirror.of(local);
             for (MissingClass missing : mirror.catalog().missingClasses()) {
                 // BACKUP TO has no result that could show the note.

@@ -172,6 +172,11 @@ public final class CatalogKeys {
         return meta(database, 'b').add('e').toBytes();
     }
 
+    /** The key of a statement that runs at intervals. The empty name gives the common prefix. */
+    public static byte[] schedule(long database, String name) {
+        return meta(database, 'q').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
+    }
+
     /** The key of the identity that backups name. It is among the leases, because a restored database gets another one. */
     public static byte[] identity(long database) {
         return meta(database, 'b').add('i').toBytes();

@@ -79,7 +79,7 @@ public final class RowReader {
         }
     }
 
-    long signed() {
+    public long signed() {
         long value = number();
         return value >>> 1 ^ -(value & 1);
     }

@@ -34,7 +34,7 @@ public final class RowWriter {
         bytes[size++] = (byte) rest;
     }
 
-    void signed(long value) {
+    public void signed(long value) {
         number(value << 1 ^ value >> 63);
     }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTableData;
+import org.h2.command.dml.Update;
 import org.h2.command.query.Query;
 import org.h2.expression.Expression;
 import org.h2.schema.Schema;
@@ -35,6 +36,12 @@ public final class H2Statements {
     /** May be null. */
     public static Expression limit(Prepared updateOrDelete) {
         return (Expression) H2Fields.WRITE_LIMIT.get(updateOrDelete);
+    }
+
+    /** Whether an UPDATE gives a column a value, also by ON UPDATE or as a generated column. */
+    public static boolean assigns(Update update, int column) {
+        return ((Object[]) H2Fields.ASSIGNMENTS.get(H2Fields.SET_CLAUSES.get(update)))[column] != null
+                || update.getTable().getColumn(column).isGenerated();
     }
 
     public static String procedureName(Prepared prepareOrDeallocate) {

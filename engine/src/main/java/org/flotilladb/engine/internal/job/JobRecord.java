@@ -62,7 +62,7 @@ public record JobRecord(
         return new JobRecord(id, kind, description, user, startedMs, State.CANCELLING, owner, 0, error, checkpoint);
     }
 
-    JobRecord ended(State outcome, String message) {
+    public JobRecord ended(State outcome, String message) {
         long nowMs = System.currentTimeMillis();
         return new JobRecord(id, kind, description, user, startedMs, outcome, owner, nowMs, message, new byte[0]);
     }

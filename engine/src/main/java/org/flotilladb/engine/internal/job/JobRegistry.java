@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Delayed;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -58,6 +59,8 @@ public final class JobRegistry {
 
     /** Continues a schema change on another thread. Null: this process continues none. */
     private volatile Consumer<LeasedJob> continuation;
+
+    private volatile Runnable lookForBatches = () -> {};
 
     /** Its thread exists only while this process owns or watches jobs. */
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
@@ -153,6 +156,11 @@ public final class JobRegistry {
         return new Lease(store.leaseKey(id), token, LEASE_NS, nanoTime);
     }
 
+    /** Removes an ended job from the history. */
+    public void purge(KeyTransaction transaction, long id) {
+        store.purge(transaction, id);
+    }
+
     /** Starts to renew the lease of a job. */
     public LeasedJob own(LeasedJob job) {
         try {
@@ -175,11 +183,37 @@ public final class JobRegistry {
         continuation = starter;
     }
 
+    /** Sets what {@link #lookForWork} runs for the jobs in batches and their schedules. */
+    public void lookForBatchesWith(Runnable look) {
+        lookForBatches = look;
+    }
+
     /**
-     * Called when a mirror is opened. Each schema change begins with a new version of the catalog, so every active
-     * process notices it here, and watches it until its end. Without schema changes no process polls.
+     * Runs a task on the timer of the leases, unless a planned one comes sooner.
+     *
+     * @param planned a result of this method, or null
+     * @return the task that will run; null if the database is closed
      */
-    public void lookForSchemaChanges() {
+    public Future<?> runEarlier(Future<?> planned, long delayMs, Runnable task) {
+        if (planned instanceof Delayed known && known.getDelay(TimeUnit.MILLISECONDS) <= delayMs) {
+            return planned;
+        }
+        if (planned != null) {
+            planned.cancel(false);
+        }
+        try {
+            return timer.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Called when a mirror is opened. Each job that others may have to continue, and each schedule, begins with a new version of the
+     * catalog. So every active process notices it here, and watches it until its end. Without such work no process polls.
+     */
+    public void lookForWork() {
+        lookForBatches.run();
         if (continuation != null && !isWatching.get() && hasSchemaChanges()) {
             watchSchemaChanges();
         }

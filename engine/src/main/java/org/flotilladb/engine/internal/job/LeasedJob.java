@@ -80,6 +80,16 @@ public final class LeasedJob implements OwnedJob {
         return store.read(this::owned).checkpoint();
     }
 
+    /** Reads it in a transaction that will also save it. */
+    public byte[] checkpoint(KeyTransaction transaction) {
+        return running(transaction).checkpoint();
+    }
+
+    /** Whether {@link #checkRunning} throws. */
+    public boolean isStopped() {
+        return stop != null;
+    }
+
     // ---- work -------------------------------------------------------------------------------------------------------
 
     @Override

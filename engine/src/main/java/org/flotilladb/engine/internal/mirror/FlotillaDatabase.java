@@ -160,6 +160,11 @@ public final class FlotillaDatabase implements SqlDatabase {
         return replaced;
     }
 
+    /** Also while it closes. */
+    public boolean isClosed() {
+        return closed;
+    }
+
     OrderedValues orderedValues() {
         return orderedValues;
     }
@@ -262,6 +267,12 @@ public final class FlotillaDatabase implements SqlDatabase {
     /** Opens a session for the job of a user. */
     public SqlSession connectToAccount(String account) throws SQLException {
         return openSession(logins.resume(account), Map.of());
+    }
+
+    /** The same, unless the user was dropped. {@code drops} is as in {@link SessionUser}. */
+    public SqlSession connectToAccount(String account, long drops) throws SQLException {
+        logins.checkNotDropped(new SessionUser(account, account, drops, ""));
+        return connectToAccount(account);
     }
 
     @Override
@@ -460,7 +471,7 @@ public final class FlotillaDatabase implements SqlDatabase {
      */
     private CatalogMirror openMirror(SessionUser user, Map<Integer, SequenceBlock> values) throws SQLException {
         statistics.load();
-        jobs.lookForSchemaChanges();
+        jobs.lookForWork();
         Predicate<Exception> isTemporary =
                 ConflictBackoff.after(FailureKind.CONFLICT, FailureKind.STALE_SCHEMA, FailureKind.LOCK_TIMEOUT);
         try {

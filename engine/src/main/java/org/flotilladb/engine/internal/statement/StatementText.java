@@ -107,6 +107,34 @@ public final class StatementText {
         return parts;
     }
 
+    /** Returns the text without its semicolon, or null unless it is one UPDATE or DELETE. */
+    public @Nullable String oneUpdateOrDelete() {
+        boolean isOne = statements.size() == 1
+                && (tokens.get(0).is("UPDATE") || tokens.get(0).is("DELETE"));
+        return isOne ? sql.substring(0, endOfFirst()) : null;
+    }
+
+    private int endOfFirst() {
+        int count = statements.get(0).size();
+        return count < tokens.size() ? tokens.get(count).start() : sql.length();
+    }
+
+    /**
+     * Limits one valid UPDATE or DELETE to the row numbers between two parameters. The CASE hides its own condition from the planner,
+     * which might otherwise search a whole index for each range.
+     */
+    public String onRangeOfRows() {
+        List<Token> statement = statements.get(0);
+        int end = endOfFirst();
+        int where = SqlTokens.indexOutsideParentheses(statement, "WHERE", 0);
+        int head = where < 0 ? end : statement.get(where).start();
+        return sql.substring(0, head) + "\nWHERE _ROWID_ BETWEEN ? AND ?"
+                + (where < 0
+                        ? ""
+                        : " AND CASE WHEN " + sql.substring(head + "WHERE".length(), end)
+                                + "\nTHEN TRUE ELSE FALSE END");
+    }
+
     /** Returns the query of CREATE TABLE ... AS, or null for other statements. An AS within parentheses belongs to a generated column. */
     public @Nullable String queryOfTable() {
         List<Token> statement = statements.isEmpty() ? List.of() : statements.get(0);

@@ -1,0 +1,32 @@
+package org.flotilladb.engine.internal.job;
+
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.h2.engine.SessionLocal;
+
+/**
+ * Runs the statement of a user as a job. Any process may continue such a job, also one with more rights in the cluster than that user
+ * has. So the statement, its views and its triggers cannot use Flotilla's functions and tables for administrators.
+ */
+public final class BatchThread extends Thread {
+    public BatchThread(long job, Runnable work) {
+        super(null, work, "flotilla-batches-" + job, 0, false);
+        setDaemon(true);
+    }
+
+    /** Throws unless the user is an administrator, and has sent the statement itself. */
+    public static void checkAdmin(SessionLocal session) {
+        session.getUser().checkAdmin();
+        checkIsOther();
+    }
+
+    public static void checkIsOther() {
+        if (Thread.currentThread() instanceof BatchThread) {
+            throw SqlErrorConverter.convert(
+                    new KeySpaceException(
+                            FailureKind.REFUSED,
+                            "A statement that runs in batches cannot administer the database or start jobs: run that part by itself."));
+        }
+    }
+}
