@@ -332,10 +332,11 @@ record JdbcUrl(Kind kind, String name, Path path, List<String> hosts, Map<UrlSet
     /** Returns false if neither Flotilla nor H2 has the setting. */
     private static boolean add(String url, Map<UrlSetting, String> settings, String key, String value)
             throws SQLException {
-        if (!UrlSettings.exists(key)) {
-            return ForeignSettings.skips(UrlSettings.normalKey(key), value);
+        String normalKey = UrlSettings.normalKey(key);
+        UrlSetting setting = UrlSettings.withKey(normalKey);
+        if (setting == null) {
+            return ForeignSettings.skips(normalKey, value);
         }
-        UrlSetting setting = UrlSettings.find(key);
         String checked = setting.checked(value);
         String before = settings.put(setting, checked);
         if (before != null && !before.equals(checked)) {

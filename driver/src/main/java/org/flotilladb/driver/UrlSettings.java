@@ -50,8 +50,9 @@ final class UrlSettings {
         return key.trim().toUpperCase(Locale.ROOT);
     }
 
-    static boolean exists(String key) {
-        return BY_KEY.containsKey(normalKey(key));
+    /** Null if no setting has this {@link #normalKey}. */
+    static UrlSetting withKey(String normalKey) {
+        return BY_KEY.get(normalKey);
     }
 
     /**
@@ -60,10 +61,7 @@ final class UrlSettings {
      * @throws SQLException with an alternative, if there is no such setting
      */
     static UrlSetting find(String key) throws SQLException {
-        if (!exists(key)) {
-            throw unknown(key);
-        }
-        return BY_KEY.get(normalKey(key));
+        return Optional.ofNullable(withKey(normalKey(key))).orElseThrow(() -> unknown(key));
     }
 
     static SQLException unknown(String key) {

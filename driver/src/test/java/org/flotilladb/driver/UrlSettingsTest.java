@@ -169,7 +169,7 @@ class UrlSettingsTest {
         for (Object each : keys) {
             String key = (String) each;
             List<Boolean> groups = List.of(
-                    UrlSettings.exists(key),
+                    UrlSettings.withKey(key) != null,
                     ForeignSettings.IGNORED.contains(key),
                     ForeignSettings.REFUSED.containsKey(key));
             assertEquals(1, Collections.frequency(groups, true), key);
