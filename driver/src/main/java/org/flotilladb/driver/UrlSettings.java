@@ -28,10 +28,10 @@ final class UrlSettings {
     private static final String PROPERTY_PREFIX = "flotilla.";
     private static final String ENVIRONMENT_PREFIX = "FLOTILLA_";
 
-    private static final int MAX_WARNINGS = 100;
+    private static final int MAX_CHECKED = 1000;
 
-    /** The misspelled properties that were reported. A pool passes them for each connection. */
-    private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
+    /** The unknown properties that were compared with the settings. A pool passes them for each connection. */
+    private static final Set<String> CHECKED = ConcurrentHashMap.newKeySet();
 
     private static final Map<String, UrlSetting> BY_KEY =
             Stream.of(UrlSetting.values()).collect(Collectors.toMap(UrlSetting::key, setting -> setting));
@@ -75,9 +75,11 @@ final class UrlSettings {
 
     /** Returns a warning for an unknown property that is probably meant for Flotilla, once for each name. */
     static Optional<String> firstWarning(String property) {
+        if (CHECKED.size() >= MAX_CHECKED || !CHECKED.add(property)) {
+            return Optional.empty();
+        }
         // The properties of other drivers, such as useSSL and loginTimeout, are not this close.
         return nearest(normalKey(property), property.length() / 5)
-                .filter(nearest -> REPORTED.size() < MAX_WARNINGS && REPORTED.add(property))
                 .map(nearest -> "Ignoring the connection property " + property + ": did you mean " + nearest + "?");
     }
 
