@@ -20,6 +20,11 @@ record CellText(String value, SourceRow.Kind kind) {
     /** The parts of a format that are no placeholders: texts, escapes, paddings, and colors and locales in brackets. */
     private static final Pattern DECORATION = Pattern.compile("\"[^\"]*+\"|[\\\\_*].|\\[(?!(h++|m++|s++)])[^]]*+]");
 
+    private static final Pattern TEMPORAL = Pattern.compile("[dmyhs]");
+    private static final Pattern DATE = Pattern.compile("[dy]");
+    private static final Pattern ZEROS = Pattern.compile("0{2,99}");
+    private static final Pattern DIGITS = Pattern.compile("\\d+");
+
     private static final MathContext SHOWN_DIGITS = new MathContext(15);
     private static final int MAX_DIGITS_BEFORE_NOISE = 12;
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
@@ -42,11 +47,11 @@ record CellText(String value, SourceRow.Kind kind) {
         String format =
                 DECORATION.matcher(formatOf(cell).toLowerCase(Locale.ROOT)).replaceAll("");
         double days = stored.doubleValue();
-        if (format.matches(".*[dmyhs].*") && days >= 0 && days < END_OF_DAYS) {
+        if (TEMPORAL.matcher(format).find() && days >= 0 && days < END_OF_DAYS) {
             return new CellText(temporal(cell, format, days), SourceRow.Kind.FIELD);
         }
         String digits = withoutNoise(stored).toPlainString();
-        if (format.matches("0{2,99}") && digits.matches("\\d+")) {
+        if (ZEROS.matcher(format).matches() && DIGITS.matcher(digits).matches()) {
             // Postal codes and the like get their leading zeros from the format.
             return new CellText(
                     "0".repeat(Math.max(0, format.length() - digits.length())) + digits, SourceRow.Kind.FIELD);
@@ -63,7 +68,7 @@ record CellText(String value, SourceRow.Kind kind) {
 
     private static String temporal(Cell cell, String format, double days) {
         Duration time = Duration.ofMillis(Math.round(days * DAY_MS));
-        if (format.contains("[") || (time.toDays() == 0 && !format.matches(".*[dy].*"))) {
+        if (format.contains("[") || (time.toDays() == 0 && !DATE.matcher(format).find())) {
             String clock = DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(time));
             return String.format(Locale.ROOT, "%02d", time.toHours()) + clock.substring(2);
         }
