@@ -37,7 +37,12 @@ final class SheetRows implements RowSource {
     private long firstEmptyFormulaLine;
 
     SheetRows(SourceFile file, Layout layout, ReadOptions options) throws IOException {
-        this.workbook = open(file);
+        this(open(file), layout, options);
+    }
+
+    /** Closing the rows closes the workbook. */
+    private SheetRows(ReadableWorkbook workbook, Layout layout, ReadOptions options) throws IOException {
+        this.workbook = workbook;
         this.options = options;
         this.firstLine = layout.firstLine();
         try {
@@ -89,9 +94,11 @@ final class SheetRows implements RowSource {
 
     /** Chooses the sheet, and finds its header as in a CSV file. */
     static Layout detect(SourceFile file, ReadOptions options) throws IOException {
-        Layout stated = new Layout(chooseSheet(file, options), options.firstLine());
+        Layout stated;
         List<SourceRow> sample = new ArrayList<>();
-        try (SheetRows in = new SheetRows(file, stated, options)) {
+        try (ReadableWorkbook workbook = open(file)) {
+            stated = new Layout(chooseSheet(workbook, options), options.firstLine());
+            SheetRows in = new SheetRows(workbook, stated, options);
             long before = 0;
             for (SourceRow row = in.nextLine();
                     row != null && sample.size() < CsvLayout.SAMPLE_ROWS;
@@ -108,16 +115,13 @@ final class SheetRows implements RowSource {
         return new Layout(stated.sheet(), CsvLayout.firstLine(sample, width, stated.firstLine(), options));
     }
 
-    private static String chooseSheet(SourceFile file, ReadOptions options) throws IOException {
-        List<Sheet> sheets;
-        try (ReadableWorkbook workbook = open(file)) {
-            sheets = workbook.getSheets().toList();
-        }
+    private static String chooseSheet(ReadableWorkbook workbook, ReadOptions options) throws IOException {
+        List<Sheet> sheets = workbook.getSheets().toList();
         List<String> chosen = new ArrayList<>();
         for (Sheet sheet : sheets) {
             if (options.sheet != null
                     ? sheet.getName().equalsIgnoreCase(options.sheet)
-                    : sheet.getVisibility() == SheetVisibility.VISIBLE && hasValues(file, sheet, options)) {
+                    : sheet.getVisibility() == SheetVisibility.VISIBLE && hasValues(workbook, sheet, options)) {
                 chosen.add(sheet.getName());
             }
         }
@@ -133,10 +137,8 @@ final class SheetRows implements RowSource {
         return chosen.get(0);
     }
 
-    private static boolean hasValues(SourceFile file, Sheet sheet, ReadOptions options) throws IOException {
-        try (SheetRows in = new SheetRows(file, new Layout(sheet.getName(), 1), options)) {
-            return in.nextLine() != null;
-        }
+    private static boolean hasValues(ReadableWorkbook workbook, Sheet sheet, ReadOptions options) throws IOException {
+        return new SheetRows(workbook, new Layout(sheet.getName(), 1), options).nextLine() != null;
     }
 
     private static String listed(List<String> sheets) {
