@@ -5,7 +5,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +16,6 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.zip.ZipException;
 import org.flotilladb.engine.Progress;
-import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ProgressPrinter;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
@@ -164,11 +162,7 @@ final class ShellCommand implements Callable<Integer> {
         if (sources.size() > 1) {
             throw new UsageException("--dialect loads one dump; join its files, for example with cat");
         }
-        Path file = sources.get(0).file;
-        if (Files.isDirectory(file)) {
-            throw new CliException(file + " is a directory; -f wants a file with SQL statements");
-        }
-        return SourceFile.of(file.toString());
+        return SourceFile.of(sources.get(0).file.toString());
     }
 
     private Connection connect() throws SQLException {

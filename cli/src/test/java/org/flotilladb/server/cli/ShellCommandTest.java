@@ -79,7 +79,7 @@ class ShellCommandTest {
                 "shell", url, "-f", folder.resolve("absent.sql").toString());
         assertEquals("flotilla: there is no file " + folder.resolve("absent.sql") + "\n", absent.err());
         CapturedMain directory = CapturedMain.run("shell", url, "-f", folder.toString());
-        assertEquals("flotilla: " + folder + " is a directory, and not a file with SQL statements\n", directory.err());
+        assertEquals("flotilla: " + folder + " is a directory; name one file\n", directory.err());
         assertFalse(Files.exists(folder.resolve("db")));
     }
 

@@ -15,7 +15,6 @@ import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
@@ -67,11 +66,8 @@ public final class ShellScript implements Closeable {
 
     /** @param encoding null to detect it */
     public static ShellScript ofFile(Path path, String encoding) throws IOException {
-        if (Files.isDirectory(path)) {
-            throw new CliException(path + " is a directory, and not a file with SQL statements");
-        }
         ShellScript script = new ShellScript(path.toString(), path, encoding);
-        if (Files.exists(path) && !Files.isRegularFile(path)) {
+        if (SourceFile.isPipe(path)) {
             script.pipe = new FileInputStream(path.toFile());
         } else {
             script.open(SourceFile.of(path));

@@ -49,19 +49,24 @@ public final class SourceFile implements Closeable {
 
     public static SourceFile of(Path path) throws IOException {
         String name = path.toString();
-        if (Files.isDirectory(path)) {
-            throw new CliException(name + " is a directory; import wants one file");
-        }
-        if (Files.isRegularFile(path)) {
+        if (!isPipe(path)) {
             return new SourceFile(name, path.toRealPath(), false);
-        }
-        if (!Files.exists(path)) {
-            throw new NoSuchFileException(name);
         }
         // The stream of a channel fails on a pipe, because it asks for the position.
         try (InputStream pipe = new FileInputStream(path.toFile())) {
             return copy(name, pipe);
         }
+    }
+
+    /** Whether it can be read only once. Throws for a directory and a missing file. */
+    public static boolean isPipe(Path path) throws NoSuchFileException {
+        if (Files.isDirectory(path)) {
+            throw new CliException(path + " is a directory; name one file");
+        }
+        if (!Files.exists(path)) {
+            throw new NoSuchFileException(path.toString());
+        }
+        return !Files.isRegularFile(path);
     }
 
     /** Reads the stream to its end. */
