@@ -23,6 +23,9 @@ class WorkbookImportTest extends TransferFixture {
             <numFmt numFmtId="165" formatCode="[Red]0.0 &quot;days&quot;"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/>
             <xf numFmtId="22"/><xf numFmtId="20"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="46"/></cellXfs></styleSheet>""";
 
+    /** What the saving program writes before the sheets. */
+    private String properties = "";
+
     /** Writes a workbook with the sheets S1, S2 and so on. */
     private Path workbook(String... sheets) throws IOException {
         Map<String, String> parts = new LinkedHashMap<>();
@@ -38,8 +41,8 @@ class WorkbookImportTest extends TransferFixture {
                 "<Types><Override PartName='/xl/styles.xml' ContentType='" + TYPES + "styles+xml'/></Types>");
         parts.put(
                 "xl/workbook.xml",
-                "<workbook xmlns:r='http://schemas.openxmlformats.org/officeDocument/2006/relationships'><sheets>"
-                        + names + "</sheets></workbook>");
+                "<workbook xmlns:r='http://schemas.openxmlformats.org/officeDocument/2006/relationships'>" + properties
+                        + "<sheets>" + names + "</sheets></workbook>");
         parts.put("xl/_rels/workbook.xml.rels", "<Relationships>" + targets + "</Relationships>");
         parts.put("xl/styles.xml", STYLES);
         Path file = directory.resolve("t.xlsx");
@@ -92,6 +95,25 @@ class WorkbookImportTest extends TransferFixture {
                         "2024-01-31|2024-01-31 12:00:00|18:00:00|01234|0.300|36:00:00|007\r|TRUE|1234567890123456789",
                         "null|null|null|null|1.234|null|null|null|null"),
                 rows("TABLE t"));
+    }
+
+    @Test
+    void earlyDatesAreThoseThatTheSavingProgramShows() throws Exception {
+        String sheet = row(1, "d") + row(2, number(1, "16")) + row(3, number(1, "61"));
+        succeeds("import", workbook(sheet));
+        assertEquals(List.of("1900-01-16", "1900-03-01"), rows("TABLE t"));
+        properties = "<fileVersion appName='Calc'/>";
+        succeeds("import", workbook(sheet + row(4, number(2, "-18108.75"))), "--table", "calc");
+        assertEquals(List.of("1900-01-15 00:00:00", "1900-03-01 00:00:00", "1850-06-01 06:00:00"), rows("TABLE calc"));
+        properties += "<workbookPr date1904='true'/>";
+        succeeds("import", workbook(sheet + row(4, number(1, "-1"))), "--table", "mac");
+        assertEquals(List.of("1904-01-17", "1904-03-02", "1903-12-31"), rows("TABLE mac"));
+    }
+
+    @Test
+    void negativeDurationStaysADuration() throws Exception {
+        succeeds("import", workbook(row(1, "overtime") + row(2, number(6, "0.0625")) + row(3, number(6, "-0.0625"))));
+        assertEquals(List.of("01:30:00", "-01:30:00"), rows("TABLE t"));
     }
 
     @Test

@@ -3,6 +3,7 @@ package org.flotilladb.server.cli.transfer.format;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.format.DateTimeFormatter;
@@ -32,9 +33,20 @@ record CellText(String value, SourceRow.Kind kind) {
     /** The number of 1 January 10000. A spreadsheet shows no later date. */
     private static final int END_OF_DAYS = 2_958_466;
 
-    static CellText of(Cell cell) {
+    /** Before this day, LibreOffice shows the dates of the Julian calendar. */
+    private static final LocalDate FIRST_DAY = LocalDate.of(1582, 10, 15);
+
+    /**
+     * The day from which LibreOffice counts in both directions. Null for other programs, which follow Excel: it has no negative dates, and
+     * counts a 29 February 1900.
+     */
+    static LocalDate dayZero(String program, boolean isDate1904) {
+        return !program.equals("Calc") ? null : isDate1904 ? LocalDate.of(1904, 1, 1) : LocalDate.of(1899, 12, 30);
+    }
+
+    static CellText of(Cell cell, LocalDate dayZero) {
         if (cell.getValue() instanceof BigDecimal number) {
-            return ofNumber(cell, number);
+            return ofNumber(cell, number, dayZero);
         } else if (cell.getValue() instanceof Boolean truth) {
             return new CellText(truth.toString(), SourceRow.Kind.LITERAL);
         }
@@ -43,12 +55,15 @@ record CellText(String value, SourceRow.Kind kind) {
         return new CellText(text, SourceRow.Kind.STRING);
     }
 
-    private static CellText ofNumber(Cell cell, BigDecimal stored) {
+    private static CellText ofNumber(Cell cell, BigDecimal stored, LocalDate dayZero) {
         String format =
                 DECORATION.matcher(formatOf(cell).toLowerCase(Locale.ROOT)).replaceAll("");
         double days = stored.doubleValue();
-        if (TEMPORAL.matcher(format).find() && days >= 0 && days < END_OF_DAYS) {
-            return new CellText(temporal(cell, format, days), SourceRow.Kind.FIELD);
+        long firstDay = format.contains("[")
+                ? -END_OF_DAYS
+                : dayZero == null ? 0 : FIRST_DAY.toEpochDay() - dayZero.toEpochDay();
+        if (TEMPORAL.matcher(format).find() && days >= firstDay && days < END_OF_DAYS) {
+            return new CellText(temporal(cell, format, days, dayZero), SourceRow.Kind.FIELD);
         }
         String digits = withoutNoise(stored).toPlainString();
         if (ZEROS.matcher(format).matches() && DIGITS.matcher(digits).matches()) {
@@ -66,13 +81,18 @@ record CellText(String value, SourceRow.Kind kind) {
         return Objects.requireNonNullElse(cell.getDataFormatString(), implied);
     }
 
-    private static String temporal(Cell cell, String format, double days) {
+    private static String temporal(Cell cell, String format, double days, LocalDate dayZero) {
         Duration time = Duration.ofMillis(Math.round(days * DAY_MS));
         if (format.contains("[") || (time.toDays() == 0 && !DATE.matcher(format).find())) {
-            String clock = DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(time));
-            return String.format(Locale.ROOT, "%02d", time.toHours()) + clock.substring(2);
+            String clock = DateTimeFormatter.ISO_LOCAL_TIME.format(LocalTime.MIDNIGHT.plus(time.abs()));
+            return String.format(
+                            Locale.ROOT,
+                            time.isNegative() ? "-%02d" : "%02d",
+                            time.abs().toHours())
+                    + clock.substring(2);
         }
-        LocalDateTime moment = cell.asDate();
+        LocalDateTime moment =
+                dayZero == null ? cell.asDate() : dayZero.atStartOfDay().plus(time);
         return moment.toLocalTime().equals(LocalTime.MIDNIGHT)
                 ? moment.toLocalDate().toString()
                 : DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(moment);

@@ -1,11 +1,15 @@
 package org.flotilladb.server.cli.transfer.format;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
@@ -23,12 +27,18 @@ final class SheetRows implements RowSource {
     /** The library keeps the texts of a workbook on the heap, as strings. */
     private static final int HEAP_FRACTION = 4;
 
-    /** @param firstLine the row of the header, or the first row if there is no header */
-    record Layout(String sheet, long firstLine) {}
+    private static final Pattern PROGRAM = Pattern.compile("fileVersion[^>]*\\sappName=[\"']([^\"']*)");
+
+    /**
+     * @param firstLine the row of the header, or the first row if there is no header
+     * @param program the spreadsheet program that has saved the workbook; empty if a library has written it
+     */
+    record Layout(String sheet, long firstLine, String program) {}
 
     private final ReadableWorkbook workbook;
     private final ReadOptions options;
     private final long firstLine;
+    private final LocalDate dayZero;
     private final Iterator<Row> rows;
     private final SkippedLines skipped = new SkippedLines();
 
@@ -45,6 +55,7 @@ final class SheetRows implements RowSource {
         this.workbook = workbook;
         this.options = options;
         this.firstLine = layout.firstLine();
+        this.dayZero = CellText.dayZero(layout.program(), workbook.isDate1904());
         try {
             this.rows = workbook.findSheet(layout.sheet())
                     .orElseThrow()
@@ -97,7 +108,7 @@ final class SheetRows implements RowSource {
         Layout stated;
         List<SourceRow> sample = new ArrayList<>();
         try (ReadableWorkbook workbook = open(file)) {
-            stated = new Layout(chooseSheet(workbook, options), options.firstLine());
+            stated = new Layout(chooseSheet(workbook, options), options.firstLine(), programOf(file));
             SheetRows in = new SheetRows(workbook, stated, options);
             long before = 0;
             for (SourceRow row = in.nextLine();
@@ -112,7 +123,16 @@ final class SheetRows implements RowSource {
         }
         int width = sample.stream().mapToInt(CsvLayout::used).max().orElse(1);
         sample.replaceAll(row -> new SourceRow(row.line(), Arrays.copyOf(row.values(), width), null, null));
-        return new Layout(stated.sheet(), CsvLayout.firstLine(sample, width, stated.firstLine(), options));
+        return new Layout(
+                stated.sheet(), CsvLayout.firstLine(sample, width, stated.firstLine(), options), stated.program());
+    }
+
+    private static String programOf(SourceFile file) throws IOException {
+        try (ZipFile zip = new ZipFile(file.path().toFile())) {
+            byte[] head = zip.getInputStream(zip.getEntry("xl/workbook.xml")).readNBytes(SourceFile.HEAD_BYTES);
+            Matcher name = PROGRAM.matcher(new String(head, StandardCharsets.UTF_8));
+            return name.find() ? name.group(1) : "";
+        }
     }
 
     private static String chooseSheet(ReadableWorkbook workbook, ReadOptions options) throws IOException {
@@ -138,7 +158,7 @@ final class SheetRows implements RowSource {
     }
 
     private static boolean hasValues(ReadableWorkbook workbook, Sheet sheet, ReadOptions options) throws IOException {
-        return new SheetRows(workbook, new Layout(sheet.getName(), 1), options).nextLine() != null;
+        return new SheetRows(workbook, new Layout(sheet.getName(), 1, ""), options).nextLine() != null;
     }
 
     private static String listed(List<String> sheets) {
@@ -188,7 +208,7 @@ final class SheetRows implements RowSource {
         long lengthChars = 0;
         for (Cell cell : cells) {
             if (cell != null && cell.getValue() != null) {
-                CellText text = CellText.of(cell);
+                CellText text = CellText.of(cell, dayZero);
                 values[cell.getColumnIndex()] = text.value().isEmpty() ? null : text.value();
                 kinds[cell.getColumnIndex()] = text.kind();
                 lengthChars += text.value().length();
