@@ -117,6 +117,16 @@ class WorkbookImportTest extends TransferFixture {
     }
 
     @Test
+    void emptyTextOfAFormulaIsAResultIfAProgramHasSavedIt() throws Exception {
+        String sheet = row(1, "a", "b") + row(2, "x", "<c t='str'><f>T(1)</f><v></v></c>");
+        assertContains(succeeds("import", workbook(sheet), "--dry-run").out(), "without a stored result");
+        properties = "<fileVersion appName='xl'/>";
+        String out = succeeds("import", workbook(sheet + row(3, "y", "<c><f>1</f></c>")), "--dry-run")
+                .out();
+        assertContains(out, "without a stored result are NULL, first in line 3");
+    }
+
+    @Test
     void severalSheetsNeedAChoice() throws Exception {
         Path file = workbook(row(1, "a") + row(2, "x"), row(1, "b") + row(2, "y") + row(3, "z"));
         importFails(file, "the workbook has the sheets 'S1', 'S2'; choose one with --sheet");

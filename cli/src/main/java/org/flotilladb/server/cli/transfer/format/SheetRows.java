@@ -39,6 +39,7 @@ final class SheetRows implements RowSource {
     private final ReadOptions options;
     private final long firstLine;
     private final LocalDate dayZero;
+    private final boolean isCalculated;
     private final Iterator<Row> rows;
     private final SkippedLines skipped = new SkippedLines();
 
@@ -56,6 +57,7 @@ final class SheetRows implements RowSource {
         this.options = options;
         this.firstLine = layout.firstLine();
         this.dayZero = CellText.dayZero(layout.program(), workbook.isDate1904());
+        this.isCalculated = !layout.program().isEmpty();
         try {
             this.rows = workbook.findSheet(layout.sheet())
                     .orElseThrow()
@@ -212,7 +214,7 @@ final class SheetRows implements RowSource {
                 values[cell.getColumnIndex()] = text.value().isEmpty() ? null : text.value();
                 kinds[cell.getColumnIndex()] = text.kind();
                 lengthChars += text.value().length();
-            } else if (cell != null && cell.getFormula() != null && firstEmptyFormulaLine == 0) {
+            } else if (cell != null && lacksResult(cell) && firstEmptyFormulaLine == 0) {
                 firstEmptyFormulaLine = line;
             }
         }
@@ -223,6 +225,11 @@ final class SheetRows implements RowSource {
             throw SourceRow.tooLong(line);
         }
         return new SourceRow(line, Arrays.copyOf(values, used), Arrays.copyOf(kinds, used), null);
+    }
+
+    /** An empty result is an empty text, except from libraries, which write it for each formula. */
+    private boolean lacksResult(Cell cell) {
+        return cell.getFormula() != null && (cell.getRawValue() == null || !isCalculated);
     }
 
     @Override
