@@ -128,9 +128,10 @@ class WorkbookImportTest extends TransferFixture {
 
     @Test
     void severalSheetsNeedAChoice() throws Exception {
-        Path file = workbook(row(1, "a") + row(2, "x"), row(1, "b") + row(2, "y") + row(3, "z"));
+        Path file = workbook(row(1, "a") + row(2, "x"), row(1, "b") + row(2, "y") + row(3, "z"), "");
         importFails(file, "the workbook has the sheets 'S1', 'S2'; choose one with --sheet");
-        assertContains(run("import", file, "--sheet", "S3").err(), "no sheet 'S3'");
+        assertContains(run("import", file, "--sheet", "S3").err(), "the sheet 'S3' is empty");
+        assertContains(run("import", file, "--sheet", "S4").err(), "no sheet 'S4'");
         succeeds("import", file, "--sheet", "s2", "--skip", "1", "--no-header");
         assertEquals(List.of("y", "z"), rows("SELECT c1 FROM t"));
     }

@@ -144,6 +144,10 @@ final class SheetRows implements RowSource {
             if (options.sheet != null
                     ? sheet.getName().equalsIgnoreCase(options.sheet)
                     : sheet.getVisibility() == SheetVisibility.VISIBLE && hasValues(workbook, sheet, options)) {
+                if (options.sheet != null && !hasValues(workbook, sheet, options)) {
+                    throw new CliException("the sheet " + SourceRow.shown(sheet.getName())
+                            + " is empty; choose another one with --sheet");
+                }
                 chosen.add(sheet.getName());
             }
         }
