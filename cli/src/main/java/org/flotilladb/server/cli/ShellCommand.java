@@ -86,7 +86,7 @@ final class ShellCommand implements Callable<Integer> {
         @Option(
                 names = {"-f", "--file"},
                 paramLabel = "FILE",
-                description = "Run the statements of this file, also with gzip, then exit.")
+                description = "Run the statements of this file, also with gzip, then exit. - is standard input.")
         private Path file;
     }
 
@@ -109,10 +109,7 @@ final class ShellCommand implements Callable<Integer> {
             // The files are opened first, so that a wrong one neither creates a database nor leaves half of the work
             // done.
             for (Source source : sources) {
-                scripts.add(
-                        source.file == null
-                                ? ShellScript.ofText(source.command)
-                                : ShellScript.ofFile(source.file, options.encoding()));
+                scripts.add(open(source));
             }
             try (ShellConnection database =
                     database(hasPrompt ? connectInBackground() : CompletableFuture.completedFuture(connect()))) {
@@ -128,6 +125,19 @@ final class ShellCommand implements Callable<Integer> {
                 script.close();
             }
         }
+    }
+
+    private ShellScript open(Source source) throws IOException {
+        if (source.file == null) {
+            return ShellScript.ofText(source.command);
+        }
+        return source.file.toString().equals("-")
+                ? standardInput()
+                : ShellScript.ofFile(source.file, options.encoding());
+    }
+
+    private ShellScript standardInput() {
+        return ShellScript.ofPipe(System.in, "standard input", options.encoding());
     }
 
     private int loadDump() throws IOException, SQLException {
@@ -217,7 +227,7 @@ final class ShellCommand implements Callable<Integer> {
                 return run(session, scripts);
             }
             if (screen == null) {
-                try (ShellScript input = ShellScript.ofPipe(System.in, "standard input", options.encoding())) {
+                try (ShellScript input = standardInput()) {
                     return run(session, List.of(input));
                 }
             }

@@ -65,6 +65,13 @@ class ShellCommandTest {
     }
 
     @Test
+    void dashAsFileIsStandardInput() {
+        assertEquals(
+                new CapturedMain(0, "1\n2\n", ""),
+                CapturedMain.runWithInput("SELECT 2", "shell", MEMORY, "-t", "-c", "SELECT 1", "-f", "-"));
+    }
+
+    @Test
     void shellAcceptsByteOrderMark(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("x.sql"), "\uFEFFSELECT 1 AS x;");
         assertEquals(
