@@ -212,7 +212,9 @@ public final class Main implements Runnable {
         }
         if (command.getSubcommands().isEmpty()) {
             return "'" + argument + "' is one argument too many; "
-                    + (command.getCommand() instanceof ShellCommand ? "put -c before SQL, and " : "")
+                    + (command.getCommand() instanceof ShellCommand
+                            ? "put -c before SQL and -f before a file, and "
+                            : "")
                     + "use quotes for an argument with blanks";
         }
         List<String> near = e.getSuggestions();
