@@ -178,6 +178,7 @@ class ServerNodeTest {
                 () -> DriverManager.getConnection("jdbc:flotilla:file:" + folder.resolve("n0"))
                         .close());
         assertTrue(e.getMessage().contains("belongs to a cluster of 3 nodes"), e.getMessage());
+        assertTrue(e.getMessage().contains("node: URL"), e.getMessage());
         // The rejected start has not changed the directory.
         start("n0", three.get(0), three);
         assertEquals("0", value(List.of(three.get(0)), "d", "SELECT COUNT(*) FROM t"));

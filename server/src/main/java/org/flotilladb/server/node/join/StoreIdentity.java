@@ -27,7 +27,7 @@ public final class StoreIdentity {
                             + (now == 1
                                     ? "it as jdbc:flotilla:file:" + directory.path() + ", or as a server with itself as"
                                             + " the only one of --peers; other nodes then --join it."
-                                    : "./flotilla server with the --peers list that the cluster was started with, or"
+                                    : "its application with the node: URL, or ./flotilla server with the --peers list that the cluster was started with, or"
                                             + " with --join and the address of another node."));
         }
         keep(directory, known);
