@@ -37,7 +37,8 @@ final class DataSourceHealth {
         } catch (ExecutionException e) {
             return ClusterHealth.without(String.valueOf(e.getCause().getMessage()));
         } catch (TimeoutException e) {
-            return ClusterHealth.without("The DataSource has not given a connection yet.");
+            return ClusterHealth.without(
+                    "The DataSource gives no connection: the database is starting, it has no majority, or the pool is exhausted. 'flotilla status' names missing nodes.");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ClusterHealth.without("The check was interrupted.");
