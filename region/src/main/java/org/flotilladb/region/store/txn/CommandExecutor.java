@@ -283,14 +283,18 @@ public final class CommandExecutor {
     private void commit(PendingCommand command, CommitRequest request) {
         long startTs = request.getStartTs();
         List<LatchedKey> keys = new ArrayList<>(request.getKeysCount());
-        List<LockRecord> locks = new ArrayList<>(request.getKeysCount());
+        List<byte[]> userKeys = new ArrayList<>(request.getKeysCount());
         for (ByteString each : request.getKeysList()) {
             byte[] key = each.toByteArray();
             if (command.rejectOutside(txn.region(), key)) {
                 return;
             }
+            userKeys.add(key);
+        }
+        List<LockRecord> locks = txn.reader().ownLocks(userKeys, startTs);
+        for (byte[] key : userKeys) {
             // Commits may release shared locks concurrently. All writers of a table share one key.
-            LockRecord lock = MvccCommands.ownLock(txn.reader(), key, startTs);
+            LockRecord lock = locks.get(keys.size());
             boolean shared = lock != null && LockRecord.isShared(lock.kind());
             if (txn.latches.blocks(key, shared)) {
                 command.exclusive = !shared;
@@ -298,7 +302,6 @@ public final class CommandExecutor {
                 return;
             }
             keys.add(new LatchedKey(key, shared));
-            locks.add(lock);
         }
         MvccCommands.Writes writes = new MvccCommands.Writes();
         CommitResponse.Builder answer = CommitResponse.newBuilder().setCommitTs(request.getCommitTs());

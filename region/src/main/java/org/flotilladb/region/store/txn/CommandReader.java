@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -11,6 +12,8 @@ import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.blocks.RowSnapshot;
 import org.flotilladb.region.store.mvcc.KeySpan;
+import org.flotilladb.region.store.mvcc.LockRecord;
+import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 
@@ -125,6 +128,26 @@ public final class CommandReader implements KvReader {
     boolean areUnlocked(List<LatchedKey> keys, int transactionKeys) {
         return keys.size() >= MIN_RUN_KEYS
                 && locks.isFree(MvccKeys.prefix(keys.get(0).key()), end(keys), transactionKeys >= MIN_LARGE_KEYS);
+    }
+
+    /** Like {@link MvccCommands#ownLock} for each key. */
+    List<LockRecord> ownLocks(List<byte[]> userKeys, long startTs) {
+        List<byte[]> prefixes = new ArrayList<>(userKeys.size());
+        boolean ascend = true;
+        for (int i = 0; i < userKeys.size() && ascend; i++) {
+            ascend = i == 0 || Arrays.compareUnsigned(userKeys.get(i - 1), userKeys.get(i)) < 0;
+            prefixes.add(MvccKeys.prefix(userKeys.get(i)));
+        }
+        byte[][] found = ascend ? locks.readAdjacent(prefixes) : new byte[userKeys.size()][];
+        List<LockRecord> own = new ArrayList<>(found.length);
+        for (int i = 0; i < found.length; i++) {
+            LockRecord lock = found[i] == null ? null : LockRecord.decode(found[i]);
+            own.add(
+                    lock != null && lock.startTs() == startTs
+                            ? lock
+                            : MvccCommands.ownLock(this, userKeys.get(i), startTs));
+        }
+        return own;
     }
 
     private static byte[] end(List<LatchedKey> keys) {

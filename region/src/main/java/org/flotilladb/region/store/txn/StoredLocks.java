@@ -18,6 +18,7 @@ import org.flotilladb.region.runtime.StorageException;
  */
 final class StoredLocks {
     private static final int ENTRY_OVERHEAD_BYTES = 80;
+    private static final int MIN_ADJACENT_KEYS = 64;
     private static final long MIN_LOAD_INTERVAL_NS = 1_000_000_000L;
 
     /** So the attempts to load too many locks take about a thousandth of the loop's time. */
@@ -49,6 +50,29 @@ final class StoredLocks {
 
     byte[] get(byte[] key) {
         return hasCurrentCopy() ? copy.get(key) : data.get(Family.LOCK, key);
+    }
+
+    /**
+     * The values of ascending keys, with null for some or all of those that the caller should {@link #get}. While the locks of a large
+     * commit do not fit the copy, its parts find theirs one after the other in the data store.
+     */
+    byte[][] readAdjacent(List<byte[]> keys) {
+        byte[][] values = new byte[keys.size()][];
+        if (copy != null || keys.size() < MIN_ADJACENT_KEYS) {
+            return values;
+        }
+        byte[] last = keys.get(keys.size() - 1);
+        try (KvCursor locks = data.cursor(Family.LOCK, keys.get(0), Arrays.copyOf(last, last.length + 1))) {
+            boolean more = locks.seek(keys.get(0));
+            for (int i = 0; i < values.length && more; i++) {
+                more = Arrays.compareUnsigned(locks.key(), keys.get(i)) >= 0 || locks.seek(keys.get(i));
+                if (more && Arrays.equals(locks.key(), keys.get(i))) {
+                    values[i] = locks.value();
+                    more = locks.next();
+                }
+            }
+        }
+        return values;
     }
 
     /** The first lock in {@code [from, end)}, or null. A null end means no bound. */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.Pair;
@@ -56,6 +58,20 @@ class StoredLocksTest {
         clock.advance(MINUTE_NS);
         assertArrayEquals(LARGE, otherRegion.get(OTHER_KEY));
         assertEquals(1, lookups);
+    }
+
+    @Test
+    void adjacentLocksAreReadWithoutLookupsAndOthersAreSkipped() {
+        List<byte[]> keys = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            keys.add(new byte[] {1, (byte) (2 * i)});
+            write(locks, new byte[] {1, (byte) (2 * i + (i % 3 == 0 ? 1 : 0))}, new byte[] {(byte) i});
+        }
+        byte[][] values = locks.readAdjacent(keys);
+        for (int i = 0; i < values.length; i++) {
+            assertArrayEquals(i % 3 == 0 ? null : new byte[] {(byte) i}, values[i]);
+        }
+        assertEquals(0, lookups);
     }
 
     @Test
