@@ -129,6 +129,7 @@ class ClusterTablesTest {
                         "OPERATORS SYSTEM TABLE",
                         "PLACEMENT SYSTEM TABLE",
                         "REGIONS SYSTEM TABLE",
+                        "SCHEDULES SYSTEM TABLE",
                         "SESSIONS SYSTEM TABLE",
                         "STATEMENTS SYSTEM TABLE",
                         "STORES SYSTEM TABLE",
