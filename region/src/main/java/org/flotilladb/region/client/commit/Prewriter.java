@@ -1,8 +1,11 @@
 package org.flotilladb.region.client.commit;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
@@ -27,6 +30,7 @@ import org.flotilladb.region.client.routing.RegionClient;
  */
 final class Prewriter {
     private static final long LOCK_WAIT_MS = 1000;
+    private static final int FEW_LOCKS = 16;
     private static final int LARGE_ROW_BYTES = 1 << 20;
     private static final int SLOW_LINK_BYTES_PER_MS = 250;
 
@@ -254,8 +258,16 @@ final class Prewriter {
      * @return whether an owner is alive, so that the client must wait
      */
     private CompletableFuture<Boolean> checkOwners(List<KeyError> locks) {
-        List<CompletableFuture<LockResolver.Verdict>> verdicts =
-                locks.stream().map(error -> checkOwner(error.getLocked())).toList();
+        // One request resolves many locks of a large transaction. A request for each would keep the Store busy with
+        // their scans.
+        Set<Long> owners = new HashSet<>();
+        List<CompletableFuture<LockResolver.Verdict>> verdicts = new ArrayList<>();
+        for (KeyError error : locks) {
+            LockInfo lock = error.getLocked();
+            if (owners.add(lock.getStartTs()) || lock.getAsyncCommit() || locks.size() <= FEW_LOCKS) {
+                verdicts.add(checkOwner(lock));
+            }
+        }
         return CompletableFuture.allOf(verdicts.toArray(new CompletableFuture<?>[0]))
                 .thenApply(done -> verdicts.stream().anyMatch(v -> v.join() == LockResolver.Verdict.WAIT));
     }
