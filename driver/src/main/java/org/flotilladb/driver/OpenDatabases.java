@@ -475,14 +475,13 @@ final class OpenDatabases {
         return bytes == 0 ? Runtime.getRuntime().maxMemory() / 3 : bytes;
     }
 
-    /** The rows of a database in memory reach the heap with their commit, where no limit could stop them. */
+    /** The writes to a database in memory reach the heap with their commit, where no limit could stop them. So they stay there. */
     private static TemporarySpace temporarySpace(JdbcUrl url) throws SQLException {
         long bytes = url.number(UrlSetting.MAX_TEMPORARY_BYTES);
-        if (bytes == 0 && url.kind() != JdbcUrl.Kind.MEMORY) {
-            return TemporarySpace.unlimited();
+        if (bytes != 0) {
+            return new TemporarySpace(bytes, UrlSetting.MAX_TEMPORARY_BYTES.key());
         }
-        return new TemporarySpace(
-                bytes == 0 ? Runtime.getRuntime().maxMemory() / 3 : bytes, UrlSetting.MAX_TEMPORARY_BYTES.key());
+        return url.kind() == JdbcUrl.Kind.MEMORY ? null : TemporarySpace.unlimited();
     }
 
     private static long regionSplitBytes(JdbcUrl url) throws SQLException {

@@ -93,7 +93,7 @@ public enum UrlSetting {
             Scope.CLIENT,
             Type.NUMBER,
             "0",
-            "Size in bytes of the temporary files of all open transactions; 0: no limit, or for mem: a third of the heap. The"
+            "Size in bytes of the temporary files of all open transactions; 0: no limit, but mem: keeps its writes on the heap. The"
                     + " first connection sets it"),
     SEQUENCE_BLOCKS(
             Scope.CLIENT,

@@ -333,8 +333,8 @@ final class RegionKeyTransaction implements KeyTransaction {
         try {
             if (ShortcutProbe.isInstalled()
                     && transaction.buffer().recentWrites() >= ShortcutProbe.rows(Integer.MAX_VALUE)) {
-                Shortcut.WRITE_FILE.count();
                 transaction.buffer().spill();
+                Shortcut.WRITE_FILE.countIf(transaction.buffer().isSpilled());
             }
             write.run();
         } catch (ClientException e) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,12 +17,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.factory.BackgroundWork;
+import org.flotilladb.engine.factory.StoredBackups;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 /** An UPDATE or DELETE as a job in small transactions, once and by a schedule. */
 @Tag("heavy")
@@ -187,8 +192,27 @@ class BatchJobTest {
         }
         run(session, "DROP USER ann", "CREATE USER ann PASSWORD 'new' ADMIN");
         await("SELECT LAST_STATE FROM FLOTILLA.SCHEDULES WHERE LAST_ERROR LIKE '%dropped%'", "FAILED");
+        assertEquals(1, BackgroundWork.of(sql.cluster.process()).failedStatements());
         check(session, "CALL FLOTILLA_UNSCHEDULE('odd')", "TRUE");
         check(session, "CALL FLOTILLA_UNSCHEDULE('odd')", "FALSE");
+    }
+
+    @Test
+    void restoreKeepsSchedulesAndCancelsUnfinishedBatches(@TempDir Path folder) throws SQLException {
+        run(session, "CALL FLOTILLA_SCHEDULE('none', '1d', 'DELETE FROM t WHERE n < 0')");
+        await("SELECT LAST_STATE FROM FLOTILLA.SCHEDULES", "DONE");
+        beforeCommit(2, () -> run(other, "CALL FLOTILLA_BACKUP('" + folder + "')"));
+        run(session, RAISE);
+        try (SqlFixture target = new SqlFixture()) {
+            StoredBackups.restoreIfMissing(
+                    folder.toString(),
+                    true,
+                    new RestoreTarget(target.cluster.process(), "main", SqlFixture.USER, "secret", false));
+            SqlSession restored = target.session();
+            check(restored, "SELECT SCHEDULE_NAME, LAST_STATE FROM FLOTILLA.SCHEDULES", "none,DONE");
+            check(restored, "SELECT STATE FROM FLOTILLA.JOBS WHERE DESCRIPTION LIKE 'UPDATE%'", "CANCELLED");
+            check(restored, "SELECT SUM(n), (SELECT COUNT(*) FROM FLOTILLA_CHECK() WHERE DAMAGE) FROM t", "1000,0");
+        }
     }
 
     @Test

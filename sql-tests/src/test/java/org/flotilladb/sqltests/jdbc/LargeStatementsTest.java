@@ -186,6 +186,17 @@ public class LargeStatementsTest {
         }
     }
 
+    @Test
+    void statementAboveTheLimitOfFilesChangesNothingAndFreesTheirSpace() throws SQLException {
+        ours.close();
+        ours = DriverManager.getConnection(url + ";MAX_TEMPORARY_BYTES=400000");
+        for (int round = 0; round < 3; round++) {
+            assertEquals("54000", outcome(ours, "UPDATE t SET previous = 0"));
+            same("UPDATE t SET previous = " + round + " WHERE id <= 400");
+        }
+        sameRows("t");
+    }
+
     private void same(String sql) {
         String expected = outcome(h2, sql);
         assertTrue(expected.startsWith("[") || expected.length() < 5, () -> "H2 fails with " + expected + ": " + sql);

@@ -3,7 +3,9 @@ package org.flotilladb.engine.internal.h2;
 import java.lang.invoke.VarHandle;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -51,6 +53,9 @@ public final class RunningCommand {
     final String sql;
     /** Undoes what {@link CommandListener} has changed for this execution, or null. */
     private Runnable onEnd;
+
+    private Set<Runnable> cleanups;
+
     /** Whether the engine, not the user, has switched on lazy execution for this statement. */
     boolean streams;
 
@@ -164,6 +169,15 @@ public final class RunningCommand {
                     earlier.run();
                     step.run();
                 };
+    }
+
+    /** Like {@link #alsoOnEnd}, for steps that are mostly done earlier. The caller then removes its step from the result. */
+    public Set<Runnable> cleanups() {
+        if (cleanups == null) {
+            cleanups = new HashSet<>();
+            alsoOnEnd(() -> List.copyOf(cleanups).forEach(Runnable::run));
+        }
+        return cleanups;
     }
 
     /** Removes this statement from the stack, and all above it whose end H2 has not reported. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.TemporarySpace;
@@ -37,6 +38,7 @@ public final class ChangedRows {
     private boolean isUpdate;
     private @Nullable ResultFile file;
     private ResultFile.@Nullable Run rows;
+    private Runnable closer = () -> {};
 
     public ChangedRows(SessionLocal session, Table table, TemporarySpace space) {
         this.session = session;
@@ -58,7 +60,13 @@ public final class ChangedRows {
             file = new ResultFile(new RowFormat(session, types()), space);
             rows = file.new Run();
             isUpdate = newRow != null;
-            RunningCommand.of(session).alsoOnEnd(this::close);
+            Runnable closeFile = file::close;
+            Set<Runnable> cleanups = RunningCommand.of(session).cleanups();
+            cleanups.add(closeFile);
+            closer = () -> {
+                closeFile.run();
+                cleanups.remove(closeFile);
+            };
         }
         rows.add(values(oldRow));
         if (newRow != null) {
@@ -135,11 +143,9 @@ public final class ChangedRows {
         }
     }
 
+    /** Removes the file before the end of the statement, which may have many cascades. */
     public void close() {
-        if (file != null) {
-            file.close();
-        }
-        file = null;
+        closer.run();
         rows = null;
     }
 }

@@ -565,6 +565,9 @@ public abstract class SessionTransaction {
             return;
         }
         tx.rollbackTo(mark);
+        if (!marks.areMany()) {
+            tx.countOtherMemory(0);
+        }
         schema.writesUndone();
         tableNumbers.undone();
         rowCounts.undoTo(mark);

@@ -25,7 +25,7 @@ public final class TransactionMemory {
 
     public TransactionMemory() {}
 
-    /** Lets future writes move to temporary files. */
+    /** Lets future writes move to temporary files; null keeps them on the heap. */
     public void spillTo(TemporarySpace space) {
         temporarySpace = space;
     }

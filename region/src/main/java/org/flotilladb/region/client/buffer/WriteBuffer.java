@@ -299,7 +299,9 @@ public final class WriteBuffer {
 
     /** Counts the memory that the caller holds for this transaction, in place of the last such number. */
     public void countOtherMemory(long bytes) {
-        reserve(bytes - otherBytes);
+        if (bytes > otherBytes) {
+            reserve(bytes - otherBytes);
+        }
         otherBytes = bytes;
     }
 
