@@ -84,7 +84,8 @@ class SetBackDisksTest {
         for (int attempt = 0; attempt < 2; attempt++) {
             start(2, "n2");
             String why = fatal.take();
-            assertTrue(why.contains("this Store has committed entries that the cluster lacks"), why);
+            // If only the leader has spoken in time, Raft's own check stops the node.
+            assertTrue(why.matches("(?s).*has committed entries that (the cluster|its leader) lacks.*"), why);
             assertFalse(nodes.get(2).needsRestart());
             nodes.remove(2).close();
         }
