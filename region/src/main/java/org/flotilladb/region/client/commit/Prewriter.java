@@ -2,10 +2,10 @@ package org.flotilladb.region.client.commit;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
@@ -260,7 +260,7 @@ final class Prewriter {
     private CompletableFuture<Boolean> checkOwners(List<KeyError> locks) {
         // One request resolves many locks of a large transaction. A request for each would keep the Store busy with
         // their scans.
-        Set<Long> owners = new HashSet<>();
+        Set<Long> owners = new TreeSet<>();
         List<CompletableFuture<LockResolver.Verdict>> verdicts = new ArrayList<>();
         for (KeyError error : locks) {
             LockInfo lock = error.getLocked();
