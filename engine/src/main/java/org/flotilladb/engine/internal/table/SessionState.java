@@ -147,6 +147,11 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
+    protected int rowWaitMs() {
+        return locks.rowWaitMs();
+    }
+
+    @Override
     protected void ended(SessionLocal session) {
         locks.releaseTables(session);
     }

@@ -146,6 +146,9 @@ public abstract class SessionTransaction {
     /** Called when a statement begins to read, also one of a function or trigger. */
     protected abstract void readingBegins();
 
+    /** How long the running statement waits for a locked row. The lock of a migration tool waits as long for a DDL statement. */
+    protected abstract int rowWaitMs();
+
     /** Called after a commit or rollback. */
     protected abstract void ended(SessionLocal session);
 
@@ -501,7 +504,7 @@ public abstract class SessionTransaction {
         if (table.physicalId() == 0 || schema.isWriteChecked(table) || fences(table)) {
             return;
         }
-        schema.checkWrite(table, transaction(session, table), session.getLockTimeout());
+        schema.checkWrite(table, transaction(session, table), Math.max(session.getLockTimeout(), rowWaitMs()));
     }
 
     /** Called before several writes to a table that belong together. {@link #wrote} or {@link #failed} ends them. */
