@@ -1,5 +1,6 @@
 package org.flotilladb.sqltests.load;
 
+import java.util.concurrent.locks.LockSupport;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -11,6 +12,9 @@ import java.sql.SQLException;
  * on its own thread.
  */
 final class AtomicityReader {
+    /** Without it, the reader would take a processor from the commit. */
+    private static final long PAUSE_NS = 100_000_000;
+
     private final String url;
     private final int last;
     private final Thread thread = new Thread(this::read, "reader");
@@ -43,6 +47,7 @@ final class AtomicityReader {
                 long beginNs = System.nanoTime();
                 readOnce(query);
                 slowestNs = Math.max(slowestNs, System.nanoTime() - beginNs);
+                LockSupport.parkNanos(PAUSE_NS);
             }
         } catch (SQLException e) {
             throw new IllegalStateException("the reader has no connection", e);

@@ -2,136 +2,152 @@ package org.flotilladb.sqltests.load;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import org.flotilladb.driver.DatabaseAccess;
+import java.util.List;
+import java.util.Locale;
 
-/**
- * The client process of {@link LargeTransactionFigure}. It runs one large transaction, and reads concurrently with its
- * commit.
- */
+/** The client process of {@link LargeTransactionFigure}. It changes a table with rows of 200 bytes and two indexes in random order. */
 public final class LargeTransactionClient {
-    private static final int BATCH = 1000;
-    /** The order of the index entries differs from the order of the rows. */
-    private static final long SPREAD = 7919;
+    private static final int BATCH_ROWS = 1000;
 
-    private static final long KINDS = 1_000_003;
-
-    /** The ways to insert the rows. */
-    enum Way {
-        BATCHES("JDBC batches of " + BATCH),
-        SELECT("one INSERT INTO ... SELECT ... FROM SYSTEM_RANGE");
-
-        private final String description;
-
-        Way(String description) {
-            this.description = description;
-        }
-
-        String description() {
-            return description;
-        }
+    /** What the client can do. Each step but the first two expects the rows of INSERT. */
+    enum Step {
+        /** Fills the table before it has indexes, which H2 does many times faster than INSERT. */
+        LOAD,
+        INSERT,
+        UPDATE,
+        /** The same as UPDATE, with a commit for each thousand rows. */
+        BATCHES,
+        MERGE,
+        DELETE
     }
 
     private final String url;
     private final int rows;
-    private boolean missed;
+    private final Connection connection;
+    private final Statement statement;
 
-    private LargeTransactionClient(String url, int rows) {
+    private LargeTransactionClient(String url, int rows, Connection connection) throws SQLException {
         this.url = url;
         this.rows = rows;
+        this.connection = connection;
+        this.statement = connection.createStatement();
     }
 
-    /** Arguments: the URL, the way to insert, and the number of rows. The exit code is 1 if a check fails. */
+    /** What the client does besides the steps. */
+    enum Checks {
+        NONE,
+        /** Reads during each commit, and compares rows and index afterwards. */
+        ROWS,
+        /** Also rolls each statement back first. */
+        ROLLBACK
+    }
+
+    /** Arguments: the URL, the number of rows, the checks, and the steps. */
     public static void main(String[] args) throws Exception {
-        LargeTransactionClient client = new LargeTransactionClient(args[0], Integer.parseInt(args[2]));
-        client.run(Way.valueOf(args[1]));
-        System.exit(client.missed ? 1 : 0);
+        try (Connection connection = DriverManager.getConnection(args[0])) {
+            LargeTransactionClient client = new LargeTransactionClient(args[0], Integer.parseInt(args[1]), connection);
+            for (String step : List.of(args).subList(3, args.length)) {
+                client.run(Step.valueOf(step), Checks.valueOf(args[2]));
+            }
+        }
     }
 
-    static void print(String what, Object value) {
-        System.out.println(String.format("%-40s %s", what, value));
-    }
-
-    private void check(String what, long value, long wanted) {
-        print(what, value == wanted ? value : value + " instead of " + wanted + "; MISSED");
-        missed |= value != wanted;
-    }
-
-    private static String seconds(long sinceNs) {
-        return String.format("%.1f s", (System.nanoTime() - sinceNs) / 1e9);
-    }
-
-    private void run(Way way) throws Exception {
-        try (Connection connection = DriverManager.getConnection(url);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE t (id BIGINT PRIMARY KEY, k BIGINT, v VARCHAR(100))");
-            statement.execute("CREATE INDEX t_k ON t (k)");
+    private void run(Step step, Checks checks) throws Exception {
+        statement.execute("CREATE TABLE IF NOT EXISTS t (id BIGINT PRIMARY KEY, k BIGINT, u BIGINT, v VARCHAR(200))");
+        if (step == Step.LOAD) {
+            inBatches(Step.INSERT);
+        }
+        statement.execute("CREATE INDEX IF NOT EXISTS t_k ON t (k)");
+        statement.execute("CREATE UNIQUE INDEX IF NOT EXISTS t_u ON t (u)");
+        if (step == Step.BATCHES) {
+            long beganNs = System.nanoTime();
+            inBatches(Step.UPDATE);
+            print(step, beganNs, System.nanoTime());
+        } else if (step != Step.LOAD) {
             connection.setAutoCommit(false);
-            long beginNs = System.nanoTime();
-            if (way == Way.BATCHES) {
-                insertBatches(connection);
-            } else {
-                check("rows inserted", statement.executeUpdate(insertSelect()), rows);
-            }
-            print("load", seconds(beginNs));
-            commit(connection);
-            readBack(statement);
-            print("requests that the router repeated", DatabaseAccess.retries(url));
+            measure(step, checks);
+            connection.setAutoCommit(true);
         }
     }
 
-    private String insertSelect() {
-        return "INSERT INTO t SELECT x, MOD(x * " + SPREAD + ", " + KINDS + "), 'row ' || x || '" + "x".repeat(70)
-                + "' FROM SYSTEM_RANGE(1, " + rows + ")";
-    }
-
-    private void insertBatches(Connection connection) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO t VALUES (?, ?, ?)")) {
-            for (long id = 1; id <= rows; id++) {
-                insert.setLong(1, id);
-                insert.setLong(2, id * SPREAD % KINDS);
-                insert.setString(3, "row " + id + "x".repeat(70));
-                insert.addBatch();
-                if (id % BATCH == 0 || id == rows) {
-                    insert.executeBatch();
-                }
-            }
+    private void inBatches(Step step) throws SQLException {
+        for (int first = 1; first <= rows; first += BATCH_ROWS) {
+            statement.executeUpdate(sql(step, first, Math.min(rows, first + BATCH_ROWS - 1)));
         }
     }
 
-    /** Commits while another connection checks that it never sees the first row without the last. */
-    private void commit(Connection connection) throws Exception {
+    private void measure(Step step, Checks checks) throws Exception {
+        boolean isChecked = checks != Checks.NONE;
+        Sums before = isChecked ? sums("") : null;
+        if (checks == Checks.ROLLBACK) {
+            statement.executeUpdate(sql(step, 1, rows));
+            connection.rollback();
+            check("the rows after the rollback", sums(""), before);
+        }
+        System.out.println("begins " + step);
+        long beganNs = System.nanoTime();
+        check("the changed rows", statement.executeUpdate(sql(step, 1, rows)), rows);
+        long writtenNs = System.nanoTime();
         AtomicityReader reader = new AtomicityReader(url, rows);
-        reader.start();
-        long beginNs = System.nanoTime();
+        if (isChecked) {
+            reader.start();
+        }
         connection.commit();
-        print("commit", seconds(beginNs));
-        reader.end();
-        check("concurrent reads that saw only a part", reader.torn(), 0);
-        print("concurrent reads", reader);
+        print(step, beganNs, writtenNs);
+        if (isChecked) {
+            reader.end();
+            System.out.println("  reads during the commit: " + reader);
+            check("the reads that saw a part", reader.torn(), 0);
+            Sums after = sums("");
+            check("the rows", after.count(), before.count() + addedRows(step));
+            check("the index", sums(" USE INDEX (t_k) WHERE k >= 0"), after);
+        }
     }
 
-    private void readBack(Statement statement) throws SQLException {
-        long beginNs = System.nanoTime();
-        try (ResultSet result = statement.executeQuery("SELECT COUNT(*), SUM(id) FROM t")) {
+    private int addedRows(Step step) {
+        return step == Step.INSERT ? rows : step == Step.MERGE ? rows / 2 : step == Step.DELETE ? -rows : 0;
+    }
+
+    private String sql(Step step, int first, int last) {
+        String range = " WHERE id BETWEEN " + first + " AND " + last;
+        return switch (step) {
+            case LOAD, INSERT ->
+                "INSERT INTO t SELECT x, MOD(x * 7919, 1000003), MOD(x * 104729, 100000007), x || REPEAT('x', 170)"
+                        + " FROM SYSTEM_RANGE(" + first + ", " + last + ")";
+            case UPDATE, BATCHES -> "UPDATE t SET k = k + 1, v = 'y' || v" + range;
+            case MERGE ->
+                "MERGE INTO t USING SYSTEM_RANGE(" + (first + rows / 2) + ", " + (last + rows / 2) + ") r ON t.id = r.x"
+                        + " WHEN MATCHED THEN UPDATE SET k = k + 1"
+                        + " WHEN NOT MATCHED THEN INSERT VALUES (x, x, -x, REPEAT('z', 170))";
+            case DELETE -> "DELETE FROM t" + range;
+        };
+    }
+
+    private record Sums(long count, long ofKeys) {}
+
+    private Sums sums(String way) throws SQLException {
+        try (ResultSet result = statement.executeQuery("SELECT COUNT(*), SUM(k) FROM t" + way)) {
             result.next();
-            check("rows found", result.getLong(1), rows);
-            check("sum of their ids", result.getLong(2), (long) rows * (rows + 1) / 2);
+            return new Sums(result.getLong(1), result.getLong(2));
         }
-        print("read back", seconds(beginNs));
-        long sum = 0;
-        for (long id = 1; id <= rows; id++) {
-            sum += id * SPREAD % KINDS;
+    }
+
+    private static void check(String what, Object value, Object wanted) {
+        if (!value.equals(wanted)) {
+            throw new IllegalStateException(what + ": " + value + " instead of " + wanted);
         }
-        beginNs = System.nanoTime();
-        try (ResultSet result = statement.executeQuery("SELECT COUNT(*), SUM(k) FROM t USE INDEX (t_k) WHERE k >= 0")) {
-            result.next();
-            check("rows found by the index", result.getLong(1), rows);
-            check("sum of the indexed column", result.getLong(2), sum);
-        }
-        print("read back by the index", seconds(beginNs));
+    }
+
+    private static void print(Step step, long beganNs, long writtenNs) {
+        long endNs = System.nanoTime();
+        System.out.printf(
+                Locale.ROOT,
+                "%s %.1f s, of which the commit %.1f s%n",
+                step,
+                (endNs - beganNs) / 1e9,
+                (endNs - writtenNs) / 1e9);
     }
 }

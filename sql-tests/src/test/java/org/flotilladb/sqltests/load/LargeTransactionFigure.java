@@ -1,77 +1,125 @@
 package org.flotilladb.sqltests.load;
 
+import org.flotilladb.sqltests.load.LargeTransactionClient.Checks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.sqltests.load.LargeTransactionClient.Step;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
 
-/**
- * Measures a transaction that inserts a million rows into a table with a secondary index, on three node processes with
- * small heaps: its success, its duration, and the largest heaps.
- */
+/** Measures statements that change more rows than fit the heap: their success, their duration, and the largest heaps. */
 public final class LargeTransactionFigure {
-    private static final String HEAP = "1g";
+    private static final String HEAP = "256m";
+    private static final long TIMEOUT_MS = TimeUnit.HOURS.toMillis(3);
+    private static final List<Step> STATEMENTS = List.of(Step.INSERT, Step.UPDATE, Step.MERGE, Step.DELETE);
 
-    private LargeTransactionFigure() {}
+    /** The goal is twice the time of H2, which may need hours. So it is stopped when it is known to be met. */
+    private static final double GOAL = 2;
 
-    /**
-     * Arguments: the number of rows, and optionally BATCHES or SELECT for only one way to insert. The exit code is 1 if
-     * a limit is exceeded.
-     */
+    private final Path directory;
+    private final int rows;
+
+    private LargeTransactionFigure(Path directory, int rows) {
+        this.directory = directory;
+        this.rows = rows;
+    }
+
+    /** Arguments: the number of rows, and {@code file}, {@code batches} or {@code cluster}. Throws if a statement or a check fails. */
     public static void main(String[] args) throws Exception {
-        int rows = args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000;
-        List<LargeTransactionClient.Way> ways = args.length > 1
-                ? List.of(LargeTransactionClient.Way.valueOf(args[1]))
-                : List.of(LargeTransactionClient.Way.values());
+        int rows = args.length > 0 ? Integer.parseInt(args[0]) : 2_000_000;
         Path directory = Files.createTempDirectory("flotilla-large");
-        boolean works = true;
+        System.out.println(rows + " rows of 200 bytes with two indexes, -Xmx" + HEAP + " for each JVM, "
+                + Runtime.getRuntime().availableProcessors() + " cores");
         try {
-            System.out.println(
-                    rows + " rows of about 100 bytes and a secondary index in one transaction, three nodes, -Xmx" + HEAP
-                            + " for each JVM, " + Runtime.getRuntime().availableProcessors() + " cores");
-            for (LargeTransactionClient.Way way : ways) {
-                works &= run(directory.resolve(way.name()), way, rows);
+            LargeTransactionFigure figure = new LargeTransactionFigure(directory, rows);
+            switch (args.length > 1 ? args[1] : "file") {
+                case "file" -> figure.besideH2();
+                case "batches" -> figure.run(figure.fileUrl(), Checks.NONE, List.of(Step.INSERT, Step.UPDATE, Step.BATCHES));
+                case "cluster" -> figure.onThreeNodes();
+                default -> throw new IllegalArgumentException("choose file, batches or cluster");
             }
         } finally {
-            delete(directory);
+            try (var paths = Files.walk(directory)) {
+                paths.sorted((a, b) -> b.compareTo(a)).forEach(path -> path.toFile().delete());
+            }
         }
-        System.exit(works ? 0 : 1);
     }
 
-    /** Each way to insert uses new nodes and a new client. */
-    private static boolean run(Path directory, LargeTransactionClient.Way way, int rows) throws Exception {
-        System.out.println("\n" + way.description());
-        Files.createDirectories(directory);
-        List<String> javaOptions = GcLog.options(directory, HEAP);
-        try (ClusterProcesses cluster = ClusterProcesses.start(directory, 3, List.of(), javaOptions);
-                JavaProcess client = JavaProcess.start(
-                        directory,
-                        javaOptions,
-                        LargeTransactionClient.class.getName(),
-                        List.of(cluster.url("figure"), way.name(), String.valueOf(rows)),
-                        System.out::println)) {
-            int code = client.waitFor(TimeUnit.MINUTES.toMillis(30));
-            client.errors().forEach(System.out::println);
-            LargeTransactionClient.print("client's heap at most", GcLog.of(directory, client.pid()));
+    private String fileUrl() {
+        return "jdbc:flotilla:file:" + directory.resolve("figure");
+    }
+
+    private void onThreeNodes() throws Exception {
+        try (ClusterProcesses cluster =
+                ClusterProcesses.start(directory, 3, List.of(), GcLog.options(directory, HEAP))) {
+            run(cluster.url("figure"), Checks.ROLLBACK, STATEMENTS);
             for (long pid : cluster.pids()) {
-                LargeTransactionClient.print("a node's heap at most", GcLog.of(directory, pid));
+                System.out.println("a node's heap at most: " + GcLog.of(directory, pid));
             }
-            boolean allRun = cluster.allRun();
-            if (!allRun) {
-                System.out.println("A node has ended: " + cluster.logs());
+            if (!cluster.allRun()) {
+                throw new IllegalStateException("a node has ended: " + cluster.logs());
             }
-            boolean works = code == 0 && allRun;
-            LargeTransactionClient.print("aim: it works", works ? "yes" : "MISSED");
-            return works;
         }
     }
 
-    private static void delete(Path directory) throws IOException {
-        try (var paths = Files.walk(directory)) {
-            paths.sorted((a, b) -> b.compareTo(a)).forEach(path -> path.toFile().delete());
+    private void besideH2() throws Exception {
+        List<String> ours = run(fileUrl(), Checks.ROWS, STATEMENTS);
+        run("jdbc:h2:" + directory.resolve("loaded"), Checks.NONE, List.of(Step.LOAD));
+        for (Step step : STATEMENTS) {
+            Path file = directory.resolve(step + ".mv.db");
+            if (step != Step.INSERT) {
+                Files.copy(directory.resolve("loaded.mv.db"), file, StandardCopyOption.REPLACE_EXISTING);
+            }
+            double seconds = seconds(step, ours);
+            try (JavaProcess h2 = start("jdbc:h2:" + directory.resolve(step.name()), Checks.NONE, List.of(step))) {
+                h2.awaitOutput(line -> line.startsWith("begins"), TIMEOUT_MS);
+                System.out.println(step + ": " + ratio(step, seconds, h2) + " times the time of H2");
+            }
+            Files.delete(file);
         }
+    }
+
+    private static String ratio(Step step, double seconds, JavaProcess h2) throws InterruptedException {
+        try {
+            h2.awaitOutput(line -> line.startsWith(step.name()), (long) (1000 * seconds / GOAL));
+            return String.format("%.1f", seconds / seconds(step, h2.output()));
+        } catch (IllegalStateException unfinished) {
+            return h2.isAlive() ? "less than " + GOAL : "unknown, because H2 has failed " + h2.errors();
+        }
+    }
+
+    private static double seconds(Step step, List<String> output) {
+        return output.stream()
+                .filter(line -> line.startsWith(step + " "))
+                .mapToDouble(line -> Double.parseDouble(line.split(" ", -1)[1]))
+                .sum();
+    }
+
+    /** Returns the output of the client. */
+    private List<String> run(String url, Checks checks, List<Step> steps) throws IOException {
+        try (JavaProcess client = start(url, checks, steps)) {
+            if (client.waitFor(TIMEOUT_MS) != 0) {
+                throw new IllegalStateException("the client has failed" + client);
+            }
+            System.out.println("the client's heap at most: " + GcLog.of(directory, client.pid()));
+            return client.output();
+        }
+    }
+
+    private JavaProcess start(String url, Checks checks, List<Step> steps) throws IOException {
+        System.out.println("\n" + url.substring(0, url.indexOf('/')));
+        List<String> arguments = new ArrayList<>(List.of(url, String.valueOf(rows), checks.name()));
+        steps.forEach(step -> arguments.add(step.name()));
+        return JavaProcess.start(
+                directory,
+                GcLog.options(directory, steps.contains(Step.LOAD) ? "2g" : HEAP),
+                LargeTransactionClient.class.getName(),
+                arguments,
+                System.out::println);
     }
 }
