@@ -133,6 +133,20 @@ class AsyncCommitLocksTest {
     }
 
     @Test
+    void readerWhoseLockIsGoneResolvesNoOthers() {
+        long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
+        ResolveLockRequest.Builder resolve = ResolveLockRequest.newBuilder()
+                .setStartTs(startTs)
+                .setCommitTs(commitTs)
+                .setFrom(key("y"));
+        cluster.send("y", RegionRequest.newBuilder().setResolveLock(resolve));
+        assertEquals(List.of("a", "z"), cluster.lockedKeys());
+
+        cluster.send("z", RegionRequest.newBuilder().setResolveLock(resolve.setFrom(key("z"))));
+        assertEquals(List.of("a"), cluster.lockedKeys());
+    }
+
+    @Test
     void versionOnSecondaryCommitsThePrimary() {
         long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
         CommitRequest.Builder commit =

@@ -32,11 +32,12 @@ import org.junit.jupiter.api.Test;
  */
 class LargeCommitTest {
     private static final int KEYS = 100_000;
+    private static final long OPERATION_TIMEOUT_MS = 1000;
     private static final int MAX_REQUEST_KEYS = 4096;
     private static final int MAX_CONCURRENT_REQUESTS = 8;
     private static final ByteString MIDDLE = ByteString.copyFrom(key(KEYS / 2));
     private final OneStore store = new OneStore();
-    private final TransactionClient client = store.client();
+    private final TransactionClient client = store.client(OPERATION_TIMEOUT_MS);
 
     @Test
     void commitDividesKeysIntoSmallRequests() {
@@ -82,6 +83,20 @@ class LargeCommitTest {
         assertEquals(KEYS, store.committed.size());
     }
 
+    @Test
+    void commitWaitsForItsOtherKeysWhileTheStoreAnswers() {
+        CompletableFuture<Void> commit = transaction().commit();
+        while (store.committed.size() < KEYS / 2) {
+            store.waiting.remove().run();
+            store.pass(OPERATION_TIMEOUT_MS / 20);
+        }
+        assertFalse(commit.isDone());
+
+        store.pass(3 * OPERATION_TIMEOUT_MS);
+
+        assertTrue(commit.isDone() && !commit.isCompletedExceptionally());
+    }
+
     private Transaction transaction() {
         Transaction transaction = client.begin(true);
         for (int i = 0; i < KEYS; i++) {
@@ -112,6 +127,14 @@ class LargeCommitTest {
                     .setEnd(end)
                     .setEpoch(RegionEpoch.newBuilder().setRangeVersion(2))
                     .build();
+        }
+
+        void pass(long durationMs) {
+            long untilNs = time.nowNs() + durationMs * 1_000_000L;
+            while (time.nextNs() <= untilNs) {
+                time.step();
+            }
+            time.advanceTo(untilNs);
         }
 
         void answerAll() {

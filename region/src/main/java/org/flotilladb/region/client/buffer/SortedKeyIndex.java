@@ -12,6 +12,9 @@ final class SortedKeyIndex {
     private static final int FIRST_LEAF = 8;
     private static final int LEAF = 512;
 
+    /** A place is the number of a leaf times this, plus a slot. */
+    private static final int PLACES = 2 * LEAF;
+
     private static final class Leaf {
         long[] positions = new long[FIRST_LEAF];
         int size;
@@ -23,6 +26,9 @@ final class SortedKeyIndex {
     /** Incremented when a key is added or removed. */
     private int changes;
 
+    /** The place of the last key that was searched, or the one after the last key that was put. Any value is safe. */
+    private int guess;
+
     SortedKeyIndex(WriteLog log) {
         this.log = log;
     }
@@ -33,21 +39,33 @@ final class SortedKeyIndex {
 
     /** The key's newest record, or {@link WriteLog#NO_RECORD}. */
     long find(byte[] key) {
-        if (isAboveAll(key)) {
+        if (size == 0) {
             return WriteLog.NO_RECORD;
         }
-        Leaf leaf = leaves.get(leafOf(key));
-        int slot = slotOf(leaf, key);
-        return holds(leaf, slot, key) ? leaf.positions[slot] : WriteLog.NO_RECORD;
+        int place = locate(key);
+        Leaf leaf = leaves.get(place / PLACES);
+        return holds(leaf, place % PLACES, key) ? leaf.positions[place % PLACES] : WriteLog.NO_RECORD;
     }
 
-    /** Loads write their keys in ascending order, so this comparison usually replaces both searches. */
-    private boolean isAboveAll(byte[] key) {
-        if (size == 0) {
-            return true;
+    /** A write asks for its key several times, and a load writes ascending keys, so the guess is usually right. */
+    private int locate(byte[] key) {
+        int place = guess;
+        if (!isPlaceOf(key, place / PLACES, place % PLACES)) {
+            int number = leafOf(key);
+            place = number * PLACES + slotOf(leaves.get(number), key);
+            guess = place;
         }
-        Leaf last = leaves.get(leaves.size() - 1);
-        return log.compareKey(last.positions[last.size - 1], key) < 0;
+        return place;
+    }
+
+    private boolean isPlaceOf(byte[] key, int number, int slot) {
+        Leaf leaf = number < leaves.size() ? leaves.get(number) : null;
+        if (leaf == null || slot == 0 || slot > leaf.size || log.compareKey(leaf.positions[slot - 1], key) >= 0) {
+            return false;
+        }
+        return slot < leaf.size
+                ? log.compareKey(leaf.positions[slot], key) >= 0
+                : number == leaves.size() - 1 || log.compareKey(leaves.get(number + 1).positions[0], key) > 0;
     }
 
     private boolean holds(Leaf leaf, int slot, byte[] key) {
@@ -89,10 +107,11 @@ final class SortedKeyIndex {
         if (leaves.isEmpty()) {
             leaves.add(new Leaf());
         }
-        boolean appends = isAboveAll(key);
-        int number = appends ? leaves.size() - 1 : leafOf(key);
+        int place = locate(key);
+        int number = place / PLACES;
         Leaf leaf = leaves.get(number);
-        int slot = appends ? leaf.size : slotOf(leaf, key);
+        int slot = place % PLACES;
+        guess = place + 1;
         if (holds(leaf, slot, key)) {
             leaf.positions[slot] = position;
             return;

@@ -16,7 +16,7 @@ import org.flotilladb.region.runtime.LateTimestamps;
 
 /**
  * The writes of a transaction between two positions, in a temporary file. They are sorted by key, and the newer writes of a key come
- * first. The heap has a filter of the keys and the first key of each block, together about two bytes for each write. Not thread-safe,
+ * first. The heap has a filter of the keys and the first key of each block, together about three bytes for each write. Not thread-safe,
  * except {@link #close}. A method throws a {@link ClientException} if the file fails.
  */
 final class WriteFile {
@@ -63,7 +63,8 @@ final class WriteFile {
     WriteFile(TemporaryFile file, TemporarySpace space, Supplier<BufferedWrite> sorted, long maxCount) {
         this.file = file;
         this.space = space;
-        this.filter = new KeyBloomFilter(maxCount);
+        // Each new key asks the filters of all files, and each wrong answer costs a block. Spare room makes them rare.
+        this.filter = new KeyBloomFilter(maxCount * 3 / 2);
         this.heapBytes = filter.sizeBytes();
         try {
             fill(sorted);

@@ -51,6 +51,7 @@ final class CommitBatcher {
     private volatile List<Mutation> selected;
 
     private final AtomicLong sentKeys = new AtomicLong();
+    private final AtomicLong answers = new AtomicLong();
     private volatile CompletableFuture<Void> remaining = CompletableFuture.completedFuture(null);
 
     CommitBatcher(RegionClient client, WriteBuffer buffer) {
@@ -192,8 +193,22 @@ final class CommitBatcher {
             RegionRequest.Builder made = maker.make(part);
             return made == null
                     ? CompletableFuture.completedFuture(true)
-                    : client.router().call(route, made, untilNs).thenApply(result -> !result.regroup());
+                    : client.router().call(route, made, untilNs).thenApply(result -> {
+                        answers.addAndGet(result.response() == null ? 0 : 1);
+                        return !result.regroup();
+                    });
         });
+    }
+
+    /** Like {@link #remaining}, but also completes when no Region has answered for the time of one operation. Never fails. */
+    CompletableFuture<Void> awaitRemainingWhileAnswered() {
+        long before = answers.get();
+        long timeoutNs = client.settings().operationTimeoutMs() * 1_000_000L;
+        return CompletableFuture.anyOf(
+                        remaining, client.later(timeoutNs, () -> CompletableFuture.completedFuture(null)))
+                .handle((done, failure) -> failure == null && !remaining.isDone() && answers.get() > before)
+                .thenCompose(
+                        goesOn -> goesOn ? awaitRemainingWhileAnswered() : CompletableFuture.completedFuture(null));
     }
 
     /** Completes when the requests of {@link #sendToEachRegion} have ended. */

@@ -329,15 +329,8 @@ public final class TransactionCommitter {
         committedTs = commitTs;
         counters.countTwoPhase();
         commitSecondaries(commitTs);
-        if (whole != null) {
-            return CompletableFuture.completedFuture(null);
-        }
-        // Waits for the other keys, so that the memory is free and the next statement does not meet the locks of this
-        // transaction.
-        long timeoutNs = client.settings().operationTimeoutMs() * 1_000_000L;
-        return CompletableFuture.anyOf(
-                        batcher.remaining(), client.later(timeoutNs, () -> CompletableFuture.completedFuture(null)))
-                .handle((done, failure) -> null);
+        // So the memory is free, and the next statement does not meet the locks of this transaction.
+        return whole != null ? CompletableFuture.completedFuture(null) : batcher.awaitRemainingWhileAnswered();
     }
 
     /** Completes when no request of this commit is in progress, which may be after the outcome. */

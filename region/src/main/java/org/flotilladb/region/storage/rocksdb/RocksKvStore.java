@@ -49,6 +49,7 @@ public final class RocksKvStore implements KvStore {
     private static final Family[] FAMILIES = Family.values();
     private static final long MAX_WAL_BYTES = 256L << 20;
     private static final int WAL_SHARE_OF_DISK = 32;
+    private static final long LOCK_FILE_BYTES = 2L << 20;
 
     /** Large files go to the disk in such steps. The fsync of a commit would otherwise wait behind a whole file. */
     static final long BYTES_PER_SYNC = 1 << 20;
@@ -131,6 +132,10 @@ public final class RocksKvStore implements KvStore {
                     .setLevelCompactionDynamicLevelBytes(true)
                     .setDisableAutoCompactions(!compacts)
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
+            if (family == Family.LOCK) {
+                // Each flush of a large commit reaches back to its primary, and is merged with the whole next level.
+                columns.setMaxBytesForLevelBase(writeBufferBytes(family)).setTargetFileSizeBase(LOCK_FILE_BYTES);
+            }
             descriptors.add(
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
         }

@@ -430,11 +430,16 @@ public final class CommandExecutor {
 
     /**
      * Finds the remaining locks of a transaction, many at once. The scan starts where the client has found one of them:
-     * there may be many deleted locks before it, and to skip them costs as much as to read them.
+     * there may be many deleted locks before it, and to skip them costs as much as to read them. If that lock is gone, the
+     * client can go on. Otherwise it would wait behind each further part of a large commit that is still running.
      */
     private List<ByteString> remainingLocks(ResolveLockRequest request) {
         Region region = txn.region();
-        boolean within = RegionData.contains(txn.region(), request.getFrom().toByteArray());
+        byte[] met = request.getFrom().toByteArray();
+        boolean within = met.length > 0 && RegionData.contains(region, met);
+        if (within && MvccCommands.ownLock(txn.reader(), met, request.getStartTs()) == null) {
+            return List.of();
+        }
         ByteString from = within ? request.getFrom() : region.getStart();
         List<ByteString> found = new ArrayList<>();
         addLocks(found, from, region.getEnd(), request.getStartTs());

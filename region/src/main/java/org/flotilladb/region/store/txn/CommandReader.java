@@ -30,6 +30,7 @@ public final class CommandReader implements KvReader {
     private static final int MIN_RUN_KEYS = 16;
 
     private static final int MIN_LARGE_KEYS = 10_000;
+    private static final int STEPS_BEFORE_SEEK = 4;
 
     private final BlockStore data;
     private final FailPoints failPoints;
@@ -119,6 +120,31 @@ public final class CommandReader implements KvReader {
             }
         }
         return areNew;
+    }
+
+    /**
+     * The {@link MvccCommands#newest} record of each of these ascending keys, read with one cursor. Returns null unless they are a part of a
+     * large transaction, for the reason given at {@link #areUnlocked}.
+     */
+    Pair[] newestOfPart(List<LatchedKey> keys, int transactionKeys) {
+        if (keys.size() < MIN_RUN_KEYS || transactionKeys < MIN_LARGE_KEYS) {
+            return null;
+        }
+        Pair[] newest = new Pair[keys.size()];
+        byte[] first = MvccKeys.prefix(keys.get(0).key());
+        try (KvCursor versions = data.cursor(KvStore.Family.WRITE, first, end(keys))) {
+            boolean more = versions.seek(first);
+            for (int i = 0; i < newest.length && more; i++) {
+                byte[] prefix = MvccKeys.prefix(keys.get(i).key());
+                for (int steps = 0; more && Arrays.compareUnsigned(versions.key(), prefix) < 0; steps++) {
+                    more = steps < STEPS_BEFORE_SEEK ? versions.next() : versions.seek(prefix);
+                }
+                if (more && MvccKeys.sameKey(prefix, prefix.length, versions.key())) {
+                    newest[i] = new Pair(versions.key(), versions.value());
+                }
+            }
+        }
+        return newest;
     }
 
     /**

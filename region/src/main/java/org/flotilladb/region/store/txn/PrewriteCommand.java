@@ -164,12 +164,15 @@ final class PrewriteCommand {
 
     /** Checks that the transaction has not ended. Keys that it has already locked are omitted from the next steps. */
     private boolean checkOwnRecords() {
-        BitSet areNew = txn.reader().findNewKeys(keys);
+        Pair[] versions = txn.reader().newestOfPart(keys, request.getTransactionSize());
+        BitSet areNew = versions != null ? null : txn.reader().findNewKeys(keys);
         boolean areUnlocked = txn.reader().areUnlocked(keys, request.getTransactionSize());
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i).key();
             Mutation mutation = request.getMutations(i);
-            Pair newest = areNew.get(i) || isOwned(mutation) ? null : MvccCommands.newest(data, key);
+            Pair newest = versions != null
+                    ? versions[i]
+                    : areNew.get(i) || isOwned(mutation) ? null : MvccCommands.newest(data, key);
             MvccCommands.Outcome outcome = MvccCommands.outcome(data, key, startTs, newest);
             if (outcome.committed() && !store.failPoints().hit("repeat-is-conflict")) {
                 answer.setOnePhaseCommitTs(outcome.commitTs());
