@@ -86,9 +86,9 @@ class LargeCommitTest {
     @Test
     void commitWaitsForItsOtherKeysWhileTheStoreAnswers() {
         CompletableFuture<Void> commit = transaction().commit();
-        while (store.committed.size() < KEYS / 2) {
+        while (store.committed.size() < KEYS * 2 / 3) {
             store.waiting.remove().run();
-            store.pass(OPERATION_TIMEOUT_MS / 20);
+            store.pass(store.committed.isEmpty() ? 0 : OPERATION_TIMEOUT_MS / 10);
         }
         assertFalse(commit.isDone());
 
