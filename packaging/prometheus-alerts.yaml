@@ -50,6 +50,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A scheduled backup has failed or is too old: FLOTILLA_BACKUP_STATUS() has the cause."
+      - alert: FlotillaSubscriptionIsBehind
+        expr: max by (job) (flotilla_subscription_lag_seconds) > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A subscription is ten minutes behind, and loses its changes after a day: see FLOTILLA.SUBSCRIPTIONS."
       - alert: FlotillaCertificateExpires
         expr: flotilla_certificate_validity_seconds < 30 * 86400
         labels: {severity: warning}

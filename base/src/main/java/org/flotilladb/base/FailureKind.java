@@ -28,6 +28,8 @@ public enum FailureKind {
     CLOSED("08003"),
     /** A command to the cluster is not possible in the present state, or the user has no right to it. The message says what to do. */
     REFUSED("55000"),
+    /** A moment is not in the history of the database. A repetition does not help. */
+    NO_HISTORY("55000"),
     /** A job was cancelled. */
     CANCELLED("57014"),
     /** The cluster does not accept the user, the password or the certificate. */

@@ -14,6 +14,7 @@ import org.flotilladb.driver.session.RemoteSqlSession;
 import org.flotilladb.driver.session.SessionCluster;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.factory.DatabaseUsers;
+import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.proto.OpenSession;
 import org.h2.util.DateTimeUtils;
 
@@ -94,7 +95,7 @@ final class NodeSessions {
                 onClose);
     }
 
-    private static OpenSession login(JdbcUrl url) {
+    private static OpenSession login(JdbcUrl url) throws SQLException {
         String user = ConnectionSecurity.user(url);
         OpenSession.Builder login = OpenSession.newBuilder()
                 .setDatabase(url.name())
@@ -104,6 +105,10 @@ final class NodeSessions {
                         UrlSetting.TIME_ZONE.key(), DateTimeUtils.getTimeZone().getId())
                 .putAllSettings(UrlSettings.of(url.settings(), Scope.DATABASE))
                 .putAllSettings(UrlSettings.of(url.settings(), Scope.SESSION));
+        if (url.settings().containsKey(UrlSetting.AS_OF)) {
+            // The session may continue at another node.
+            login.putSettings(UrlSetting.AS_OF.key(), SqlDatabases.fixedMoment(url.text(UrlSetting.AS_OF)));
+        }
         if (!ConnectionSecurity.isByCertificate(url)) {
             login.setPasswordHash(ByteString.copyFrom(DatabaseUsers.passwordHash(user, url.text(UrlSetting.PASSWORD))));
         }

@@ -237,6 +237,11 @@ public enum UrlSetting {
             "",
             "Largest age of rows that queries read from the local replica when it cannot prove that it has the"
                     + " newest ones, such as `5s` or `500ms`. Applies to queries under READ COMMITTED"),
+    AS_OF(
+            Scope.SESSION,
+            Type.TEXT,
+            "",
+            "The connection reads [the past](undo.md): an age such as `10min`, a time, or a position. Only for administrators"),
     SLOW_STATEMENT_MS(
             Scope.SESSION,
             Type.NUMBER,

@@ -73,6 +73,9 @@ public final class ClusterVersion {
     /** Heartbeats that say whether a Store has started recently. */
     public static final int WARM_UP = 7;
 
+    /** Requests for changes, and holds of the safe point. */
+    public static final int HISTORY = 7;
+
     /** The highest version that this release knows. */
     public static final int HIGHEST = 7;
 

@@ -11,14 +11,16 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 /** The keys that a user may reach: all, or those of one database and a few that every client reads. Immutable. */
 public final class KeyScope {
 
-    public static final KeyScope ALL = new KeyScope("", 0, List.of());
+    public static final KeyScope ALL = new KeyScope("", 0, List.of(), false);
 
     private final String database;
     private final long number;
     private final List<byte[]> own;
     private final List<byte[]> readable;
+    private final boolean isPast;
 
-    private KeyScope(String database, long number, List<byte[]> own) {
+    private KeyScope(String database, long number, List<byte[]> own, boolean isPast) {
+        this.isPast = isPast;
         this.database = database;
         this.number = number;
         this.own = own;
@@ -28,7 +30,24 @@ public final class KeyScope {
     }
 
     public static KeyScope of(String database, DatabaseUsers users) {
-        return new KeyScope(database, users.number(), users.keyPrefixes());
+        return new KeyScope(database, users.number(), users.keyPrefixes(), false);
+    }
+
+    /** The same keys in the past. */
+    KeyScope readOnly() {
+        return new KeyScope(database, number, own, true);
+    }
+
+    static KeySpaceException pastIsReadOnly() {
+        return new KeySpaceException(
+                FailureKind.REFUSED,
+                "The past is read-only. To bring rows back, select them from FLOTILLA_AS_OF in a connection without AS_OF.");
+    }
+
+    void requirePresent() {
+        if (isPast) {
+            throw pastIsReadOnly();
+        }
     }
 
     /** The number of the database; 0 for all keys. */
@@ -56,6 +75,7 @@ public final class KeyScope {
     }
 
     void requireWrite(byte[] key) {
+        requirePresent();
         require(own, key);
     }
 

@@ -2,6 +2,8 @@ package org.flotilladb.driver.keyspace;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.region.client.Transaction;
@@ -10,6 +12,13 @@ import org.flotilladb.region.client.Transaction;
 final class MeasuredCalls {
     /** Null if the transaction belongs to no session. */
     private StatementWaits waits;
+
+    /** Or null. */
+    private UnaryOperator<KeySpaceException> errors;
+
+    void replaceErrors(UnaryOperator<KeySpaceException> ofReads) {
+        errors = ofReads;
+    }
 
     void countIn(StatementWaits ofSession) {
         waits = ofSession;
@@ -25,9 +34,13 @@ final class MeasuredCalls {
 
     /** A read that this process has served at once is no request. */
     <T> T await(CompletableFuture<T> response) {
-        return response.isDone()
-                ? BlockingCalls.await(response)
-                : measure(RequestKind.READ, () -> BlockingCalls.await(response));
+        try {
+            return response.isDone()
+                    ? BlockingCalls.await(response)
+                    : measure(RequestKind.READ, () -> BlockingCalls.await(response));
+        } catch (KeySpaceException e) {
+            throw errors == null ? e : errors.apply(e);
+        }
     }
 
     /** Repeats a read of the newest versions on this thread when its obstacle has ended. */

@@ -17,6 +17,7 @@ import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.InstanceChannel;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
@@ -55,6 +56,7 @@ public final class RegionKeySpace implements KeySpace {
     private final Runnable onClose;
     private final ClusterAdmin cluster;
     private final KeyScope scope;
+    private final RegionHistory history;
     private final Function<AuditRequest, CompletableFuture<?>> audit;
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean takesBlocks;
@@ -117,6 +119,7 @@ public final class RegionKeySpace implements KeySpace {
         this.warning = warning;
         this.instances = instances;
         this.onClose = onClose;
+        this.history = new RegionHistory(this, scope);
     }
 
     /** Returns the transaction client, for its counters. */
@@ -308,6 +311,16 @@ public final class RegionKeySpace implements KeySpace {
                 .filter(line -> line.name().equals("stopped"))
                 .forEach(line -> missing.put(line.node(), line.value()));
         return new ClusterHealth("", client.placement().nodes(), missing, failingBackups.getAsInt());
+    }
+
+    @Override
+    public KeyHistory history() {
+        return history;
+    }
+
+    @Override
+    public void releaseHolds(byte[] prefix) {
+        history.release(prefix);
     }
 
     @Override

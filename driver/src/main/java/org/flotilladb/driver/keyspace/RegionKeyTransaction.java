@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
@@ -58,6 +59,10 @@ final class RegionKeyTransaction implements KeyTransaction {
         this.scope = scope;
         this.transaction = transaction;
         this.mode = mode;
+    }
+
+    void replaceErrors(UnaryOperator<KeySpaceException> ofReads) {
+        calls.replaceErrors(ofReads);
     }
 
     Transaction transaction() {
@@ -490,6 +495,7 @@ final class RegionKeyTransaction implements KeyTransaction {
     }
 
     private <T> T lockCall(Supplier<CompletableFuture<T>> request) {
+        scope.requirePresent();
         return calls.measure(RequestKind.LOCK, () -> BlockingCalls.await(request.get()));
     }
 

@@ -181,6 +181,8 @@ public record FlotillaMetric(
                     .of("jobs_unfinished"),
             gauge(SURVEY, "schedules.failed", NONE, "Scheduled statements whose last run has failed")
                     .of("schedules_failed"),
+            gauge(SURVEY, "subscription.lag", MS, "How far the slowest subscription of changes is behind")
+                    .of("subscription_lag_ms"),
             gauge(SURVEY, "backup.age", MS, "Longest time since the last backup of a database with a schedule")
                     .of("backup_age_ms"),
             gauge(

@@ -57,6 +57,9 @@ public final class MetricSource {
         values.put("jobs_unfinished", work.unfinishedJobs());
         values.put("backups_failed", work.failedSchedules());
         values.put("schedules_failed", work.failedStatements());
+        if (work.subscriptionLagMs() >= 0) {
+            values.put("subscription_lag_ms", work.subscriptionLagMs());
+        }
         if (work.backupAgeMs() >= 0) {
             values.put("backup_age_ms", work.backupAgeMs());
         }

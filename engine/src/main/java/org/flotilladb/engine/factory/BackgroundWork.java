@@ -7,6 +7,7 @@ import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.JobSchedule;
+import org.flotilladb.engine.internal.job.Subscription;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /**
@@ -15,8 +16,10 @@ import org.flotilladb.engine.keyspace.KeySpace;
  * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
  * @param failedSchedules the schedules whose last backup has failed
  * @param failedStatements the scheduled statements whose last run has failed
+ * @param subscriptionLagMs how far the slowest subscription is behind; -1 without one
  */
-public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedSchedules, long failedStatements) {
+public record BackgroundWork(
+        long unfinishedJobs, long backupAgeMs, long failedSchedules, long failedStatements, long subscriptionLagMs) {
 
     /** Blocks, and throws the errors of the key space. */
     public static BackgroundWork of(KeySpace keySpace) {
@@ -38,7 +41,12 @@ public record BackgroundWork(long unfinishedJobs, long backupAgeMs, long failedS
                             .count(),
                     databases.stream()
                             .mapToLong(id -> JobSchedule.failedCount(reader, id))
-                            .sum());
+                            .sum(),
+                    databases.stream()
+                            .flatMap(id -> Subscription.all(reader, id).stream())
+                            .mapToLong(subscription -> subscription.lagMs(reader.startTs()))
+                            .max()
+                            .orElse(-1));
         });
     }
 }

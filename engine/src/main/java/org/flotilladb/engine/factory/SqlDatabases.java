@@ -7,6 +7,7 @@ import org.flotilladb.engine.DatabaseImage;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.DatabaseOpener;
 import org.flotilladb.engine.internal.backup.CopiedKeys;
+import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /** Opens the databases of a key space. The driver and the server call it. Safe for many threads. */
@@ -31,6 +32,11 @@ public final class SqlDatabases {
     /** Copies a database. A closed one has given back the values of sequences that it has not used. */
     public static DatabaseImage image(KeySpace keySpace, String name) {
         return CopiedKeys.of(keySpace, name);
+    }
+
+    /** Returns a value of AS_OF that names the same moment later, too. */
+    public static String fixedMoment(String moment) throws SQLException {
+        return Moments.fixed(moment, System.currentTimeMillis());
     }
 
     /** Returns the names of all databases of a key space, the oldest first. */

@@ -17,6 +17,10 @@ import org.flotilladb.engine.internal.backup.SessionBackups;
 import org.flotilladb.engine.internal.batch.BatchFunctions;
 import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.flotilladb.engine.internal.check.RebuildFunction;
+import org.flotilladb.engine.internal.h2.H2Expressions;
+import org.flotilladb.engine.internal.history.ChangeQuery;
+import org.flotilladb.engine.internal.history.PastFunctions;
+import org.flotilladb.engine.internal.history.SubscriptionFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
@@ -59,6 +63,13 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_IN_BATCHES", BatchFunctions.class, "inBatches"),
             new Function("FLOTILLA_SCHEDULE", BatchFunctions.class, "schedule"),
             new Function("FLOTILLA_UNSCHEDULE", BatchFunctions.class, "unschedule"),
+            new Function("FLOTILLA_POSITION", PastFunctions.class, "position"),
+            new Function("FLOTILLA_AS_OF", PastFunctions.class, "asOf"),
+            new Function("FLOTILLA_CHANGES", ChangeQuery.class, "changes"),
+            new Function("FLOTILLA_SUBSCRIBE", SubscriptionFunctions.class, "subscribe"),
+            new Function("FLOTILLA_UNSUBSCRIBE", SubscriptionFunctions.class, "unsubscribe"),
+            new Function("FLOTILLA_CLAIM", SubscriptionFunctions.class, "claim"),
+            new Function("FLOTILLA_RELEASE", SubscriptionFunctions.class, "release"),
             new Function("FLOTILLA_BACKUP", SessionBackups.class, "backup"),
             new Function("FLOTILLA_SCHEDULE_BACKUP", ScheduleFunctions.class, "schedule"),
             new Function("FLOTILLA_UNSCHEDULE_BACKUP", ScheduleFunctions.class, "unschedule"),
@@ -107,6 +118,7 @@ final class AdminSchema extends Schema {
                 function.owner.getName() + "." + function.method,
                 true);
         alias.setTemporary(true);
+        H2Expressions.acceptResults(alias);
         add(alias);
     }
 

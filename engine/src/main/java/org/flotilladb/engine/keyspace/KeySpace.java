@@ -1,6 +1,7 @@
 package org.flotilladb.engine.keyspace;
 
 import java.util.List;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.base.TemporarySpace;
 
@@ -138,6 +139,14 @@ public interface KeySpace extends AutoCloseable {
     default InstanceChannel instances() {
         return InstanceChannel.NONE;
     }
+
+    /** Throws REFUSED if the key space keeps no versions. */
+    default KeyHistory history() {
+        throw new KeySpaceException(FailureKind.REFUSED, "This database has no history.");
+    }
+
+    /** Ends the {@linkplain KeyHistory#hold holds} whose keys begin with a prefix. */
+    default void releaseHolds(byte[] prefix) {}
 
     /** The administration of the cluster that stores this key space. */
     ClusterAdmin clusterAdmin();

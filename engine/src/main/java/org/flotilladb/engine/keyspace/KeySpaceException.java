@@ -66,6 +66,7 @@ public final class KeySpaceException extends RuntimeException {
             case CLOSED -> ErrorCode.DATABASE_IS_CLOSED;
             case CANCELLED -> ErrorCode.STATEMENT_WAS_CANCELED;
             case NOT_AUTHENTICATED -> ErrorCode.WRONG_USER_OR_PASSWORD;
+            case NO_HISTORY -> KeyHistory.NO_HISTORY_CODE;
             case UNKNOWN_OUTCOME, TOO_LARGE, STALE_SCHEMA, UNCONFIRMED, REFUSED -> 0;
         };
     }

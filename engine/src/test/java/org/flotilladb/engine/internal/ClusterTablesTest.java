@@ -133,6 +133,7 @@ class ClusterTablesTest {
                         "SESSIONS SYSTEM TABLE",
                         "STATEMENTS SYSTEM TABLE",
                         "STORES SYSTEM TABLE",
+                        "SUBSCRIPTIONS SYSTEM TABLE",
                         "TABLES SYSTEM TABLE"),
                 listed);
         check(

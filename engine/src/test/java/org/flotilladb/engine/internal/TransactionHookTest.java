@@ -351,6 +351,7 @@ public class TransactionHookTest {
                 case CLOSED -> "08003";
                 case REFUSED -> "55000";
                 case NOT_AUTHENTICATED -> "28000";
+                case NO_HISTORY -> "55000";
                 case READ_AGAIN, LOCK_LOST, TOO_OLD -> "40001";
                 case CANCELLED -> "57014";
                 default -> "HY000";

@@ -1,5 +1,6 @@
 package org.flotilladb.region.client;
 
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,6 +27,11 @@ final class OpenTransactions {
 
     /** Start timestamps in several sets, each guarded by itself, to reduce contention. */
     private final TreeSet<?>[] stripes = new TreeSet<?>[STRIPES];
+
+    /** The number of readers of each past timestamp. Guarded by itself. */
+    private final TreeMap<Long, Integer> pinned = new TreeMap<>();
+
+    private volatile boolean keepsAllVersions;
 
     /** The transactions that may have a start timestamp and are not registered yet. */
     private final AtomicInteger requesting = new AtomicInteger();
@@ -81,11 +87,23 @@ final class OpenTransactions {
     /** See {@link TransactionClient#oldestReadTs}. */
     long oldestReadTs() {
         // In this order: a transaction is counted until it is registered.
-        if (requesting.get() > 0) {
+        if (keepsAllVersions || requesting.get() > 0) {
             return 0;
         }
-        long oldest = oldest();
+        long oldest = oldestTransaction();
         return oldest == 0 ? Long.MAX_VALUE : oldest;
+    }
+
+    void keepAllVersions() {
+        keepsAllVersions = true;
+    }
+
+    /** Adds or removes one reader of a past timestamp. Several may have the same one. */
+    void pin(long timestamp, int added) {
+        synchronized (pinned) {
+            pinned.merge(timestamp, added, (count, more) -> count + more == 0 ? null : count + more);
+        }
+        scheduleReport();
     }
 
     void begins(long startTs) {
@@ -141,8 +159,16 @@ final class OpenTransactions {
                 .build());
     }
 
-    /** The oldest start timestamp, or 0 without open transactions. */
+    /** The oldest timestamp that is in use, or 0. */
     private long oldest() {
+        long oldest = oldestTransaction();
+        synchronized (pinned) {
+            return pinned.isEmpty() || (oldest != 0 && oldest < pinned.firstKey()) ? oldest : pinned.firstKey();
+        }
+    }
+
+    /** The oldest start timestamp, or 0 without open transactions. */
+    private long oldestTransaction() {
         long oldest = 0;
         for (int i = 0; i < STRIPES; i++) {
             TreeSet<Long> stripe = stripe(i);

@@ -31,6 +31,7 @@ public final class TransactionClient {
     private final LockGuards guards;
     private final TransactionMemory memory = new TransactionMemory();
     private final CommitCounters commits;
+    private final VersionHistory history = new VersionHistory(this);
 
     public TransactionClient(ClientSettings settings, ClientEnvironment environment) {
         this.commits = new CommitCounters(environment.local());
@@ -87,6 +88,10 @@ public final class TransactionClient {
      */
     public long oldestReadTs() {
         return open.oldestReadTs();
+    }
+
+    public VersionHistory history() {
+        return history;
     }
 
     public long operationTimeoutMs() {

@@ -584,6 +584,7 @@ public final class PlacementGroup implements StateMachine {
                 response.accept(PlacementResponse.newBuilder()
                         .setSafePoint(safePoints.resolved(request.getSafePoint()))
                         .build());
+            case HISTORY -> HistoryHolds.handle(request.getHistory(), state, this::propose, response, failed);
             case JUDGE_LOCKS -> revocations.judge(request.getJudgeLocks(), response, failed);
             case CONFIRM_GUARDS -> revocations.confirm(request.getConfirmGuards(), response, failed);
             case CHANGE_MEMBERS -> members.handle(request.getChangeMembers(), response, failed);

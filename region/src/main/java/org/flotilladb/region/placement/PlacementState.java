@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.HistoryRecord;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementSettings;
@@ -42,6 +43,7 @@ final class PlacementState {
     private long safePoint;
     private long closedSafePoint;
     private RevokedLocks revoked = RevokedLocks.getDefaultInstance();
+    private HistoryRecord history = HistoryRecord.getDefaultInstance();
     private final PlacementSettings defaults;
 
     /** Reads the applied state from a data store. */
@@ -71,12 +73,14 @@ final class PlacementState {
             settings = wanted == null ? PlacementSettings.getDefaultInstance() : PlacementSettings.parseFrom(wanted);
             byte[] taken = state.get(Family.META, key("revoked"));
             revoked = taken == null ? RevokedLocks.getDefaultInstance() : RevokedLocks.parseFrom(taken);
+            byte[] held = state.get(Family.META, key("history"));
+            history = held == null ? HistoryRecord.getDefaultInstance() : HistoryRecord.parseFrom(held);
             byte[] changed = state.get(Family.META, key("members"));
             members = changed != null ? Region.parseFrom(changed) : init == null ? null : firstMembers(init);
         } catch (InvalidProtocolBufferException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "the record of the initial configuration, the settings, the revoked locks or the members of the Placement Driver is damaged",
+                    "the record of the initial configuration, the settings, the revoked locks, the holds or the members of the Placement Driver is damaged",
                     e);
         }
         stores.forget();
@@ -146,6 +150,10 @@ final class PlacementState {
             settings = settings.toBuilder().mergeFrom(entry.getSettings()).build();
             batch.put(Family.META, key("settings"), settings.toByteArray());
         }
+        if (entry.hasHold() || entry.getClockWrongUntil() > 0) {
+            history = HistoryHolds.after(history, entry);
+            batch.put(Family.META, key("history"), history.toByteArray());
+        }
         if (entry.getRevokeCount() > 0) {
             revoke(entry.getRevokeList());
             batch.put(Family.META, key("revoked"), revoked.toByteArray());
@@ -187,6 +195,9 @@ final class PlacementState {
         if (clusterVersion >= ClusterVersion.LASTING_LOCKS) {
             snapshot.setRevoked(revoked);
         }
+        if (clusterVersion >= ClusterVersion.HISTORY) {
+            snapshot.setHistory(history);
+        }
         return snapshot.setInit(init)
                 .setTimestampBound(timestampBound)
                 .setNextId(nextId)
@@ -213,6 +224,7 @@ final class PlacementState {
         batch.put(Family.META, key("settings"), snapshot.getSettings().toByteArray());
         batch.put(Family.META, key("members"), snapshot.getMembers().toByteArray());
         batch.put(Family.META, key("revoked"), snapshot.getRevoked().toByteArray());
+        batch.put(Family.META, key("history"), snapshot.getHistory().toByteArray());
         batch.put(Family.META, key("safe-point"), number(snapshot.getSafePoint()));
         batch.put(Family.META, key("closed-safe-point"), number(snapshot.getClosedSafePoint()));
         batch.put(Family.META, key("cluster-version"), number(snapshot.getClusterVersion()));
@@ -266,6 +278,10 @@ final class PlacementState {
      */
     long closedSafePoint() {
         return closedSafePoint;
+    }
+
+    HistoryRecord history() {
+        return history;
     }
 
     StoreRegistry stores() {

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.flotilladb.proto.AnnounceRequest;
+import org.flotilladb.proto.HistoryHold;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.ReadRange;
 import org.flotilladb.proto.SafePointRequest;
@@ -11,6 +12,8 @@ import org.flotilladb.proto.SafePointStatus;
 import org.flotilladb.region.placement.engine.view.PlacementPolicy;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.store.mvcc.TimestampFormat;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Moves the safe point, below which MVCC garbage collection may remove overwritten and deleted versions. Only the leader uses it, in its
@@ -44,6 +47,16 @@ final class SafePointCoordinator {
 
     private static final int MAX_NAME_CHARS = 200;
 
+    /** A hold that is a day behind ends. */
+    private static final long MAX_HOLD_MS = 86_400_000;
+
+    /** What remains of the retention and of holds while a disk is nearly full. */
+    private static final long SHORT_RETENTION_MS = 10_000;
+
+    private static final long SHORT_HOLD_MS = 600_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(SafePointCoordinator.class);
+
     private final PlacementState state;
     private final PlacementLog log;
     private final LongSupplier now;
@@ -72,6 +85,9 @@ final class SafePointCoordinator {
     private long forcedAtNs;
     private long forcedSettled;
 
+    /** In the time of {@link #listenedNs}. */
+    private long shortOfSpaceUntilNs;
+
     private record Announcement(long startTs, String client, long receivedAtNs) {}
 
     /**
@@ -99,6 +115,7 @@ final class SafePointCoordinator {
         movedNs = leadsSinceNs;
         nextPassNs = leadsSinceNs;
         forcedAtNs = 0;
+        shortOfSpaceUntilNs = 0;
         announcements.clear();
         resolved.clear();
     }
@@ -108,7 +125,12 @@ final class SafePointCoordinator {
     }
 
     private long retentionMs() {
-        return PlacementPolicy.of(state.settings()).retentionMs();
+        long retentionMs = PlacementPolicy.of(state.settings()).retentionMs();
+        return isShortOfSpace() ? Math.min(retentionMs, SHORT_RETENTION_MS) : retentionMs;
+    }
+
+    private boolean isShortOfSpace() {
+        return listenedNs < shortOfSpaceUntilNs;
     }
 
     private long silenceNs() {
@@ -152,6 +174,9 @@ final class SafePointCoordinator {
             forced = request.getForced();
             forcedAtNs = listenedNs;
         }
+        if (request.getShortOfSpace()) {
+            shortOfSpaceUntilNs = listenedNs + SHORT_RETENTION_MS * MS;
+        }
         return SafePointResponse.newBuilder()
                 .setForcedSettled(forcedSettled)
                 .setSafePoint(state.safePoint())
@@ -181,13 +206,24 @@ final class SafePointCoordinator {
         passedNs = nowNs;
         discardOldConfirmations();
         announcements.values().removeIf(each -> listenedNs - each.receivedAtNs > silenceNs());
+        HistoryHold hold = HistoryHolds.oldest(state);
         if (state.closedSafePoint() < state.safePoint()) {
             if (resolved.isComplete()) {
                 propose(PlacementEntry.newBuilder().setClosedSafePoint(state.safePoint()));
             }
+        } else if (hold != null && isOverdue(hold)) {
+            LOG.warn("A subscription is too far behind, and loses its history: see FLOTILLA.SUBSCRIPTIONS");
+            propose(PlacementEntry.newBuilder().setHold(hold.toBuilder().clearTimestamp()));
         } else if (listenedNs > silenceNs() || isForced()) {
             move(nowNs);
         }
+    }
+
+    /** After a stop of the cluster, each hold is far behind until its subscriber has started. */
+    private boolean isOverdue(HistoryHold hold) {
+        long limitMs = isShortOfSpace() ? SHORT_HOLD_MS : Math.max(MAX_HOLD_MS, retentionMs());
+        return listenedNs > (isShortOfSpace() ? SHORT_HOLD_MS / 10 : SHORT_HOLD_MS) * MS
+                && hold.getTimestamp() < now.getAsLong() - TimestampFormat.of(limitMs, 0);
     }
 
     private boolean isForced() {
@@ -205,7 +241,7 @@ final class SafePointCoordinator {
         if (next > state.safePoint() && (belowForced || nowNs - movedNs > pauseNs)) {
             movedNs = nowNs;
             propose(PlacementEntry.newBuilder().setSafePoint(next));
-        } else if (isForced && (!belowForced || oldest().receivedAtNs > forcedAtNs)) {
+        } else if (isForced && (!belowForced || oldest() == null || oldest().receivedAtNs > forcedAtNs)) {
             // An announcement that is not repeated is of a client that has ended, and expires soon.
             forcedSettled = forced;
         }
@@ -225,6 +261,8 @@ final class SafePointCoordinator {
         // The last commit may have a timestamp that is one above the last allocated one.
         long newest = last.getAsLong() + (wanted > last.getAsLong() ? 1 : 0);
         long next = Math.max(Math.min(old, newest), atLeast);
+        HistoryHold hold = HistoryHolds.oldest(state);
+        next = hold == null ? next : Math.min(next, hold.getTimestamp() - 1);
         Announcement oldest = oldest();
         return oldest == null ? next : Math.min(next, oldest.startTs - 1);
     }
@@ -244,11 +282,17 @@ final class SafePointCoordinator {
                 .setSafePoint(state.safePoint())
                 .setClosedSafePoint(state.closedSafePoint());
         Announcement oldest = oldest();
+        HistoryHold hold = HistoryHolds.oldest(state);
+        long retainedTs = now.getAsLong() - TimestampFormat.of(retentionMs(), 0);
         byte[] missing = resolved.firstMissing();
         boolean late = clock.nanoTime() - movedNs > LATE_NS;
         if (late && state.closedSafePoint() < state.safePoint() && missing != null) {
             status.setHeldBackBy("a Region that has not confirmed it yet, with the key " + hex(missing));
-        } else if (oldest != null && oldest.startTs <= now.getAsLong() - TimestampFormat.of(retentionMs(), 0)) {
+        } else if (hold != null
+                && hold.getTimestamp() <= retainedTs
+                && (oldest == null || hold.getTimestamp() < oldest.startTs)) {
+            status.setHeldBackAt(hold.getTimestamp()).setHeldBackBy("a subscription, see FLOTILLA.SUBSCRIPTIONS");
+        } else if (oldest != null && oldest.startTs <= retainedTs) {
             status.setHeldBackAt(oldest.startTs)
                     .setHeldBackBy(
                             "the oldest transaction of " + (oldest.client.isEmpty() ? "a client" : oldest.client));

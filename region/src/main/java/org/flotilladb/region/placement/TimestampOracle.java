@@ -34,6 +34,12 @@ public final class TimestampOracle {
      */
     private static final long LATEST_WALL_MS = 16_725_225_600_000L;
 
+    /** While the timestamps are behind, a time names a later state, which may contain the error that a user wants to undo. */
+    private static final long MAX_BEHIND_MS = 1000;
+
+    /** A new leader is a few seconds ahead. A time then names an earlier state. */
+    private static final long MAX_EARLY_MS = 10_000;
+
     private final Clock clock;
     private final LeaseClock leases;
     private final Runnable extend;
@@ -101,6 +107,12 @@ public final class TimestampOracle {
         return baseMs + sinceNs / NS_IN_MS;
     }
 
+    /** Whether the time in timestamps is that of the wall clock, so that a user can name a past state by its time. */
+    synchronized boolean followsClock() {
+        long behindMs = clock.wallMs() - nowMs();
+        return behindMs <= MAX_BEHIND_MS && behindMs >= -MAX_EARLY_MS;
+    }
+
     /** The current time as a timestamp. It is not allocated. */
     synchronized long now() {
         return TimestampFormat.of(nowMs(), 0);
@@ -120,12 +132,15 @@ public final class TimestampOracle {
     /**
      * Called when this peer is the leader and has applied an entry of its term. Its timestamps start above all bounds
      * of its predecessors.
+     *
+     * @param isAlone whether the group has no other member, as in a database that is closed for days. No other clock could be right
      */
-    synchronized void lead(long committedBound) {
+    synchronized void lead(long committedBound, boolean isAlone) {
         last = Math.max(last, committedBound);
         long promisedMs = TimestampFormat.physicalMs(last);
         // A committed bound never decreases. So a wrong wall clock must not use up the range of the timestamp format.
-        long latestMs = promisedMs == 0 ? LATEST_WALL_MS : Math.min(LATEST_WALL_MS, promisedMs + MAX_SKIP_MS);
+        long latestMs =
+                promisedMs == 0 || isAlone ? LATEST_WALL_MS : Math.min(LATEST_WALL_MS, promisedMs + MAX_SKIP_MS);
         long wallMs = clock.wallMs();
         if (wallMs > latestMs) {
             LOG.warn(

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.PlacementResponse;
@@ -83,7 +84,7 @@ final class TimestampService {
     void lead(long committedBound) {
         extensionProposed = false;
         sequences.clear();
-        oracle.lead(committedBound);
+        oracle.lead(committedBound, state.members() != null && state.members().getPeersCount() == 1);
         extendBound();
     }
 
@@ -119,10 +120,12 @@ final class TimestampService {
             return;
         }
         extensionProposed = true;
+        PlacementEntry.Builder entry = PlacementEntry.newBuilder().setTimestampBound(oracle.nextBound());
+        if (!oracle.followsClock() && state.clusterVersion() >= ClusterVersion.HISTORY) {
+            entry.setClockWrongUntil(entry.getTimestampBound());
+        }
         log.propose(
-                PlacementEntry.newBuilder()
-                        .setTimestampBound(oracle.nextBound())
-                        .build(),
+                entry.build(),
                 () -> {
                     extensionProposed = false;
                     completeWaiting();

@@ -3,9 +3,11 @@ package org.flotilladb.region.placement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.proto.AnnounceRequest;
+import org.flotilladb.proto.HistoryHold;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.ReadRange;
@@ -100,6 +102,57 @@ class SafePointCoordinatorTest {
 
     private long safePointMs() {
         return TimestampFormat.physicalMs(state.safePoint());
+    }
+
+    private void hold(long fromMs) {
+        apply(PlacementEntry.newBuilder()
+                .setHold(HistoryHold.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("mailer"))
+                        .setTimestamp(TimestampFormat.of(fromMs, 0)))
+                .build());
+    }
+
+    private void liveWithStore(long ms, boolean isShortOfSpace) {
+        for (long until = nowMs + ms; nowMs < until; ) {
+            confirm(state.safePoint());
+            points.resolved(SafePointRequest.newBuilder()
+                    .setShortOfSpace(isShortOfSpace)
+                    .build());
+            live(1000);
+        }
+    }
+
+    @Test
+    void holdKeepsTheSafePointUntilItIsADayBehind() {
+        long heldMs = nowMs;
+        hold(heldMs);
+        liveWithStore(700_000, false);
+        assertEquals(TimestampFormat.of(heldMs, 0) - 1, state.safePoint());
+        assertTrue(points.status().getHeldBackBy().contains("subscription"));
+
+        nowMs += 86_400_000;
+        points.begin();
+        liveWithStore(500_000, false);
+        assertEquals(1, state.history().getHoldsCount(), "after a stop, the subscriber needs time to start");
+        liveWithStore(200_000, false);
+        assertTrue(safePointMs() > nowMs - 3 * RETENTION_MS);
+    }
+
+    @Test
+    void diskThatFillsEndsTheHistoryAndThenOldHolds() {
+        apply(PlacementEntry.newBuilder()
+                .setSettings(PlacementSettings.newBuilder().setRetentionMs(3_600_000))
+                .build());
+        nowMs += 10_000_000;
+        long heldMs = nowMs;
+        hold(heldMs);
+        liveWithStore(100_000, false);
+        assertTrue(safePointMs() <= nowMs - 3_600_000);
+
+        liveWithStore(20_000, true);
+        assertEquals(TimestampFormat.of(heldMs, 0) - 1, state.safePoint());
+        liveWithStore(600_000, true);
+        assertTrue(safePointMs() > nowMs - 30_000);
     }
 
     @Test

@@ -44,7 +44,7 @@ class TimestampOracleTest {
     }
 
     private void lead(long bound) {
-        oracle.lead(bound);
+        oracle.lead(bound, false);
         oracle.lease(Lease.FOREVER);
         oracle.committed(oracle.nextBound());
     }
@@ -99,6 +99,14 @@ class TimestampOracleTest {
         long bound = TimestampFormat.of(START_MS + HOUR_MS, 5);
         lead(bound);
         assertTrue(next() > bound);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void afterAStopOfDaysOnlyALoneMemberTrustsItsClock(boolean isAlone) {
+        clock.pass(64 * HOUR_MS);
+        oracle.lead(TimestampFormat.of(START_MS, 0), isAlone);
+        assertEquals(isAlone, oracle.followsClock());
     }
 
     @Test

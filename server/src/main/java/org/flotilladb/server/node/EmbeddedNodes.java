@@ -34,11 +34,8 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     private static final long WRITE_BUFFER_BYTES = 128L << 20;
 
-    /**
-     * Short, because no client can lose its connection: all clients are in this process, and garbage collection keeps
-     * the versions that their transactions need.
-     */
-    private static final long RETENTION_MS = 10_000;
+    /** Short, because the history of a database in memory takes the heap of its application. */
+    private static final long MEMORY_RETENTION_MS = 10_000;
 
     private final IntFunction<LogStore> memoryLogs;
 
@@ -64,7 +61,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         for (int i = 1; i <= nodes; i++) {
             LogStore logs = database.keep(memoryLogs.apply(i));
             KvStore data = database.keep(new MemoryKvStore());
-            database.add(settings(i, addresses, regionSplitBytes), logs, data, null);
+            database.add(inMemory(settings(i, addresses), regionSplitBytes), logs, data, null);
         }
         return database.start();
     }
@@ -112,7 +109,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         boolean started = false;
         try {
             for (int i = 1; i <= directories.size(); i++) {
-                open(database, directories.get(i - 1), settings(i, addresses, regionSplitBytes));
+                open(database, directories.get(i - 1), embedded(settings(i, addresses), regionSplitBytes));
             }
             KeySpace keySpace = database.start();
             started = true;
@@ -151,20 +148,25 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
         }
     }
 
-    private static StoreSettings settings(int nodeId, List<String> addresses, long regionSplitBytes) {
-        return embedded(StoreSettings.of(nodeId, addresses, NodeTiming.OF_PROCESS.groups(), true), regionSplitBytes);
+    private static StoreSettings settings(int nodeId, List<String> addresses) {
+        return StoreSettings.of(nodeId, addresses, NodeTiming.OF_PROCESS.groups(), true);
+    }
+
+    /** Adds the sizes for Stores in the memory of an application. */
+    public static StoreSettings inMemory(StoreSettings settings, long regionSplitBytes) {
+        return embedded(settings, regionSplitBytes)
+                .withPlacement(PlacementSettings.newBuilder()
+                        .setRetentionMs(MEMORY_RETENTION_MS)
+                        .build());
     }
 
     /** Adds the sizes for Stores that share the process of an application. */
-    public static StoreSettings embedded(StoreSettings settings, long regionSplitBytes) {
+    private static StoreSettings embedded(StoreSettings settings, long regionSplitBytes) {
         SplitSettings splits =
                 regionSplitBytes == 0 ? SplitSettings.EMBEDDED : SplitSettings.EMBEDDED.withMaxBytes(regionSplitBytes);
         return settings.withSplits(splits)
                 .withLogs(LogSettings.ofMemory(
                         MemoryBudget.logBytes() / settings.nodeAddresses().size()))
-                .withBlocks(MemoryBudget.BLOCKS)
-                .withPlacement(PlacementSettings.newBuilder()
-                        .setRetentionMs(RETENTION_MS)
-                        .build());
+                .withBlocks(MemoryBudget.BLOCKS);
     }
 }

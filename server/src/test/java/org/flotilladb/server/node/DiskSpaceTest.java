@@ -109,6 +109,22 @@ class DiskSpaceTest {
     }
 
     @Test
+    void diskThatFillsGivesUpTheHistoryAndRefusesNoWrite() throws Exception {
+        start(400_000_000, 3_600_000);
+        String past = "SELECT * FROM FLOTILLA_AS_OF('" + value(connection, "CALL FLOTILLA_POSITION()") + "', 'VALUES 1')";
+        long writtenBytes = 0;
+        for (; writtenBytes < 450_000_000; writtenBytes += 400_000) {
+            value(connection, "UPDATE t SET content = SECURE_RAND(8000) WHERE id <= 50");
+            if (writtenBytes == 100_000_000) {
+                assertEquals("1", value(connection, past));
+            }
+            // The small disk must last for the seconds in which the versions are removed.
+            LockSupport.parkNanos(writtenBytes < 100_000_000 ? 0 : 100_000_000);
+        }
+        assertEquals("55000", assertThrows(SQLException.class, () -> value(connection, past)).getSQLState());
+    }
+
+    @Test
     void compactIgnoresRetentionTimeButNotOpenTransactions() throws SQLException {
         start(0, 600_000);
         try (Connection reader = DriverManager.getConnection("jdbc:flotilla://" + address + "/main")) {

@@ -94,6 +94,7 @@ class MonitoringTest {
                 Connection connection = source.getConnection();
                 Statement sql = connection.createStatement()) {
             sql.execute("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES 1");
+            sql.execute("CALL FLOTILLA_SUBSCRIBE('mailer', 't')");
             sql.execute("CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1)");
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + ports.get(1) + "/metrics"))
                     .build();

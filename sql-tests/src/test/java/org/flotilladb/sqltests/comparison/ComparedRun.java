@@ -34,6 +34,7 @@ final class ComparedRun implements AutoCloseable {
     private static final String REFERENCE = ";OPTIMIZE_REUSE_RESULTS=FALSE;QUERY_CACHE_SIZE=0;OPTIMIZE_IN_LIST=FALSE";
 
     private static final int STATEMENTS_IN_ROUND = 5;
+    private static final int RECORDED_EACH = 11;
     private static final int MAX_TABLE_ROWS = 2 * QueryGrammar.TABLE_ROWS;
 
     /** What a test has compared so far. */
@@ -41,8 +42,13 @@ final class ComparedRun implements AutoCloseable {
         final Map<Shortcut, Integer> statementsWith = new EnumMap<>(Shortcut.class);
         long statements;
         long errors;
+        long repeatedInThePast;
     }
 
+    /** A query, and its rows on H2 when Flotilla was at the position. */
+    private record Recorded(String position, Generated query, int[] parameters, List<String> rows) {}
+
+    private final List<Recorded> recorded = new ArrayList<>();
     private final Random random;
     private final ComparedPlace place;
     private final String url;
@@ -64,6 +70,11 @@ final class ComparedRun implements AutoCloseable {
     /** Whether the transaction may stay on its catalog, because it has writes, locks or a snapshot. */
     private boolean keepsCatalog;
 
+    private String settings;
+
+    /** Not in the first half of a run in memory, because its first position ends a shortcut of its Store. */
+    private boolean records;
+
     ComparedRun(long seed, ComparedPlace place, Nodes nodes, Totals totals) throws SQLException {
         String database = "compared" + seed;
         this.random = new Random(seed * 0x9E3779B97F4A7C15L);
@@ -82,6 +93,7 @@ final class ComparedRun implements AutoCloseable {
 
     void run(int rounds) throws Exception {
         admin = DriverManager.getConnection(urlOfNeighbor, "SA", "p");
+        execute(admin, "CALL FLOTILLA_SET_PLACEMENT('retention_ms', 3600000)");
         for (String sql : grammar.schema()) {
             define(sql);
         }
@@ -95,6 +107,7 @@ final class ComparedRun implements AutoCloseable {
         }
         connect("");
         for (int round = 0; round < rounds; round++) {
+            records = place != ComparedPlace.MEMORY || round >= rounds / 2;
             round();
             if (round == rounds / 3) {
                 changeBesideLongStatement();
@@ -108,9 +121,39 @@ final class ComparedRun implements AutoCloseable {
             }
         }
         assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
+        execute(admin, "CALL FLOTILLA_SPLIT('T1', 7, 11)");
+        execute(admin, "DROP TABLE t2, t3 CASCADE");
+        repeatRecorded();
+    }
+
+    private void repeatRecorded() throws SQLException {
+        for (Recorded each : recorded) {
+            history.add(each.query().sql() + " /* " + Arrays.toString(each.parameters()) + " as of " + each.position()
+                    + " */");
+            try (Connection past =
+                            DriverManager.getConnection(url + settings + ";AS_OF=" + each.position(), "SA", "p");
+                    PreparedStatement query = past.prepareStatement(each.query().sql())) {
+                assertSame(each.rows(), execute(query, each.query().form(), new int[][] {each.parameters()}));
+            }
+            totals.repeatedInThePast++;
+        }
+        recorded.clear();
+    }
+
+    /** A session of the past has neither the temporary table nor the variable. */
+    private void record(Generated statement, int[] parameters, List<String> rows) throws SQLException {
+        if (records
+                && history.size() % RECORDED_EACH == 0
+                && statement.onlyReads()
+                && ours.getAutoCommit()
+                && !isError(rows)
+                && !statement.sql().matches("(?s).*(\\bown\\b|@n).*")) {
+            recorded.add(new Recorded(execute(admin, "CALL FLOTILLA_POSITION()").get(0), statement, parameters, rows));
+        }
     }
 
     private void connect(String settings) throws Exception {
+        this.settings = settings;
         h2 = DriverManager.getConnection(h2Admin.getMetaData().getURL(), user, "p");
         ours = DriverManager.getConnection(url + settings + ";LOCK_TIMEOUT=60000", user, "p");
         neighbor = new Neighbor(
@@ -130,6 +173,7 @@ final class ComparedRun implements AutoCloseable {
 
     private void reopen(String mode) throws Exception {
         disconnect();
+        repeatRecorded();
         history.add("SET MODE " + mode);
         execute(h2Admin, "SET MODE " + mode);
         admin = DriverManager.getConnection(urlOfNeighbor + ";MODE=" + mode, "SA", "p");
@@ -248,6 +292,7 @@ final class ComparedRun implements AutoCloseable {
                 }));
         count(usesBefore, isError(expected));
         assertSame(expected, found);
+        record(statement, items[0], expected);
         if (statement.form() == Form.LINEAR_QUERY && !isLazy) {
             assertTrue(neighbor.rowsRead() <= 6 * MAX_TABLE_ROWS, neighbor.rowsRead() + " rows were read");
         }

@@ -132,7 +132,7 @@ final class DroppedTables {
                 }));
     }
 
-    private static boolean isTooOld(Throwable failure) {
+    static boolean isTooOld(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof ClientException known && known.kind() == FailureKind.TOO_OLD;
     }

@@ -459,11 +459,17 @@ final class SimWorld {
             tables = new DroppedTables(this, random.fork("dropped tables"));
             tables.start();
         }
+        ChangeFollower follower = new ChangeFollower(this, random.fork("follower"));
+        // Its reads would keep each Region awake, and would settle races that the other checks need.
+        if (random.fork("changes").nextInt(3) == 0 || failPoints.hit("changes-followed")) {
+            follower.start();
+        }
         new LateStatusChecks(this, random.fork("late questions")).start();
         runUntil(time.nowNs() + settings.workMs() * MS, () -> false);
         driver.stop();
         movers.stop();
         mergers.stop();
+        follower.stop();
         placementMovers.stop();
         if (tables != null) {
             tables.stop();

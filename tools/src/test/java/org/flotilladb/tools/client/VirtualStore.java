@@ -1,5 +1,6 @@
 package org.flotilladb.tools.client;
 
+import org.flotilladb.proto.PlacementSettings;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -67,7 +68,8 @@ final class VirtualStore {
         SimNode node = new SimNode(time, ADDRESS, 0, 1, 0);
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
-                        .withHighestVersion(clusterVersion),
+                        .withHighestVersion(clusterVersion)
+                        .withPlacement(PlacementSettings.newBuilder().setRetentionMs(600_000).build()),
                 node,
                 node,
                 new SeededRandom(1),

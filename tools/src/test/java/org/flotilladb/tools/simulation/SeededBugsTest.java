@@ -133,6 +133,12 @@ class SeededBugsTest {
                 arguments("repeat-is-conflict", Set.of(FaultKind.LOSS, FaultKind.DELAY)),
                 arguments("unique-by-read", DRAWN),
                 arguments("early-reads-unchecked", DRAWN),
+                arguments("changes-max-ts-not-raised", DRAWN),
+                arguments("changes-latches-unseen", DRAWN),
+                arguments("changes-locks-unseen", DRAWN),
+                arguments("changes-below-safe-point", DRAWN),
+                arguments("recent-start-unseen", DRAWN),
+                arguments("recent-eviction-unseen", DRAWN),
                 arguments("timestamps-in-store", DRAWN));
     }
 
@@ -145,6 +151,10 @@ class SeededBugsTest {
             settings = MOVING.contains(bug) ? settings.withMoving(true) : settings;
             settings = DIRECTED.contains(bug) ? settings.withDirected(true) : settings;
             settings = bug.startsWith("bulk-") ? settings.withBug("each-commit-is-bulk") : settings;
+            if (bug.startsWith("changes-") || bug.startsWith("recent-")) {
+                settings = settings.withBug("changes-followed");
+                settings = bug.contains("eviction") ? settings.withBug("few-recent-versions") : settings;
+            }
             boolean defect = Character.isUpperCase(bug.charAt(0));
             try {
                 SimulationRunner.run(

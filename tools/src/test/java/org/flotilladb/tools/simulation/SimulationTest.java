@@ -119,6 +119,19 @@ class SimulationTest {
         assertTrue(totals.twoPhaseCommits > 0, totals::toString);
     }
 
+    /** The workloads write little, so a switch makes the leaders forget their recent versions. */
+    @Test
+    @Tag("simulation")
+    void changesKeepACopyEqual() {
+        Totals totals = new Totals();
+        long first = Long.getLong("flotilla.seed", 301);
+        for (long seed = first; seed < first + Long.getLong("flotilla.seeds", 2); seed++) {
+            SimulationSettings settings = SimulationSettings.of(seed).withBug("changes-followed");
+            totals.add(SimulationRunner.run(seed % 2 == 0 ? settings : settings.withBug("few-recent-versions")));
+        }
+        assertTrue(totals.faults.containsKey("changes followed"), totals::toString);
+    }
+
     /** Runs {@code flotilla.seeds} seeds from {@code flotilla.seed} on, a few of them on RocksDB. */
     @Test
     @Tag("slow")

@@ -157,7 +157,10 @@ public final class AdminFunctions {
 
     /** {@code CALL FLOTILLA_COMPACT()}: returns the disk space of deleted rows without waiting for the retention time. */
     public static String compact(Connection connection) throws SQLException {
-        return onCluster(connection, cluster -> cluster.compact());
+        return FlotillaFunctions.asAdmin(connection, session -> {
+            CatalogMirror.of(session).owner().past().closeIdle();
+            return CatalogMirror.of(session).keySpace().clusterAdmin().compact();
+        });
     }
 
     /**

@@ -6,6 +6,7 @@ import java.util.NavigableMap;
 import java.util.function.Predicate;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
@@ -110,6 +111,11 @@ final class ScratchKeySpace implements KeySpace {
     @Override
     public ClusterAdmin clusterAdmin() {
         return real.clusterAdmin();
+    }
+
+    @Override
+    public KeyHistory history() {
+        return real.history();
     }
 
     @Override

@@ -21,6 +21,7 @@ import org.flotilladb.engine.internal.backup.file.Seal;
 import org.flotilladb.engine.internal.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.backup.place.PlacedFile;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
@@ -55,12 +56,16 @@ final class BackupJob {
 
     BackupInfo run(String user, String target, boolean full, int threads) throws SQLException {
         BackupLocation path = BackupPaths.locate(target);
+        if (database.past() != null && !path.isFile()) {
+            throw SqlErrorConverter.invalid("A backup of the past would be the newest one in " + path
+                    + ", which a restore takes by default: write it to a file, such as before.backup.");
+        }
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
             String failure = "The backup has ended with an unexpected error.";
             try {
                 BackupInfo info = BackupErrors.converted(path, () -> {
                     job = takeJob(database.jobs().of(user), "to " + path);
-                    return write(path, full, System::currentTimeMillis, workers);
+                    return write(path, full, database::contentTimeMs, workers);
                 });
                 failure = null;
                 return info;
@@ -107,7 +112,7 @@ final class BackupJob {
         PlaceSurvey before = target.isFile() ? null : ownership.require(target.place());
         Seal seal = passphrase.sealAfter(before == null ? null : before.newest());
         Lineage lineage = ownership.next();
-        Attempt attempt = parent -> database.transactions().read(reader -> {
+        Attempt attempt = parent -> database.content().read(reader -> {
             reader.start();
             BackupFile.Header header =
                     BackupFile.Header.after(parent, database.name(), timeMs.getAsLong(), lineage, seal);

@@ -177,6 +177,19 @@ public final class CatalogKeys {
         return meta(database, 'q').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();
     }
 
+    /** The common prefix of the subscriptions. They are among the leases, because a restore begins another history. */
+    public static byte[] subscriptions(long database) {
+        return meta(database, 'b').add('s').toBytes();
+    }
+
+    /** Also the name of its hold, so no such key begins with another one. */
+    public static byte[] subscription(long database, String name) {
+        return new KeyBytes(subscriptions(database))
+                .addAll(name.getBytes(StandardCharsets.UTF_8))
+                .add(0)
+                .toBytes();
+    }
+
     /** The key of the identity that backups name. It is among the leases, because a restored database gets another one. */
     public static byte[] identity(long database) {
         return meta(database, 'b').add('i').toBytes();

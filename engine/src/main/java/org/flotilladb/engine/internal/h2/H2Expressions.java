@@ -1,5 +1,6 @@
 package org.flotilladb.engine.internal.h2;
 
+import java.lang.reflect.Method;
 import org.h2.command.query.Query;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.BinaryOperation;
@@ -7,6 +8,9 @@ import org.h2.expression.Expression;
 import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.condition.ConditionAndOr;
+import org.h2.expression.function.table.TableFunction;
+import org.h2.result.ResultInterface;
+import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
 import org.h2.value.Value;
 
@@ -51,6 +55,19 @@ public final class H2Expressions {
 
     public static Query subquery(Object predicate) {
         return (Query) H2Fields.SUBQUERY.get(predicate);
+    }
+
+    /** H2 runs a table function that returns its own kind of result without a copy on the heap, but its parser accepts only a ResultSet. */
+    public static void acceptResults(FunctionAlias function) {
+        for (FunctionAlias.JavaMethod each : function.getJavaMethods()) {
+            if (((Method) H2Fields.JAVA_METHOD.get(each)).getReturnType() == ResultInterface.class) {
+                H2Fields.RETURNED_TYPE.set(each, null);
+            }
+        }
+    }
+
+    public static Expression argument(TableFunction call, int index) {
+        return ((Expression[]) H2Fields.TABLE_ARGUMENTS.get(call))[index];
     }
 
     public static Sequence sequence(Expression sequenceValue) {

@@ -465,6 +465,13 @@ public final class RunningCommand {
             call.exceedsRows = true;
             session.cancel();
         }
+        for (RunningCommand caller = call.outer; caller != null; caller = caller.outer) {
+            // A function of another session runs this statement, and cannot notice its own cancellation meanwhile.
+            long cancelAtNs = caller.session == null ? 0 : caller.session.getCancel();
+            if (cancelAtNs != 0 && System.nanoTime() - cancelAtNs >= 0) {
+                session.cancel();
+            }
+        }
     }
 
     /** Returns the error of a statement in this call that must read again, or null. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.h2.api.Trigger;
 import org.h2.command.dml.DataChangeStatement;
@@ -47,6 +48,9 @@ public final class StatementEffects {
             LinkSchemaFunction.class);
     private static final Set<String> LAST_VALUES = Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY");
 
+    private static final Set<String> HISTORY_FUNCTIONS =
+            Set.of("FLOTILLA_AS_OF", "FLOTILLA_CHANGES", "FLOTILLA_POSITION");
+
     private StatementEffects() {}
 
     /** Returns whether the part assigns a variable, or runs code that may have an effect. */
@@ -55,6 +59,16 @@ public final class StatementEffects {
             return hasTrigger(table, Trigger.SELECT);
         }
         return isJava(part) ? !alias(part).isDeterministic() : WITH_EFFECTS.contains(part.getClass());
+    }
+
+    /** Returns whether the part is one of Flotilla's functions for the past. They only read, in transactions of their own. */
+    public static boolean readsHistory(Object part) {
+        return isJava(part)
+                && alias(part)
+                        .getSchema()
+                        .getName()
+                        .equals(FunctionPath.schemaName(alias(part).getDatabase()))
+                && HISTORY_FUNCTIONS.contains(alias(part).getName().toUpperCase(Locale.ROOT));
     }
 
     /** Returns whether the part is a function that may run statements. */

@@ -118,6 +118,19 @@ final class DatabaseLogins {
         }
     }
 
+    void checkAdministrator(SessionUser user) throws SQLException {
+        CatalogUsers users = read();
+        if (users.drops(user.account()) > user.drops()) {
+            throw AuthenticatedUsers.dropped(user.account()).getSQLException();
+        }
+        if (!users.admitsAdministrator(user.account(), null)) {
+            throw new SQLException(
+                    "Only an administrator can read the past, because it may have other tables and rights.",
+                    "90040",
+                    ErrorCode.ADMIN_RIGHTS_REQUIRED);
+        }
+    }
+
     /** Costs only a timestamp while the catalog is unchanged. */
     private CatalogUsers read() throws SQLException {
         return read(database.keySpace().catalogEpoch(true));

@@ -15,6 +15,7 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.internal.activity.DatabaseActivity;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.catalog.TableResources;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -52,6 +53,9 @@ public final class FlotillaDatabase implements SqlDatabase {
                 throws SQLException;
     }
 
+    private final FlotillaDatabase present;
+    private final long pastTs;
+    private final PastDatabases past = new PastDatabases(this);
     private final AutonomousTransactions transactions;
     private final String name;
     private final RecordedSettings recordedSettings;
@@ -89,8 +93,22 @@ public final class FlotillaDatabase implements SqlDatabase {
             boolean ifExists,
             SessionFactory sessionFactory)
             throws SQLException {
+        this(keySpace, name, settings, ifExists, sessionFactory, null, 0);
+    }
+
+    private FlotillaDatabase(
+            KeySpace keySpace,
+            String name,
+            Map<String, String> settings,
+            boolean ifExists,
+            SessionFactory sessionFactory,
+            FlotillaDatabase present,
+            long pastTs)
+            throws SQLException {
+        this.present = present == null ? this : present;
+        this.pastTs = pastTs;
         this.transactions = new AutonomousTransactions(keySpace);
-        this.guard = new FeatureGuard(keySpace);
+        this.guard = present == null ? new FeatureGuard(keySpace) : present.guard;
         this.name = name;
         this.sessionFactory = sessionFactory;
         try {
@@ -183,6 +201,37 @@ public final class FlotillaDatabase implements SqlDatabase {
         return new FlotillaDatabase(other, name, otherSettings, true, sessionFactory);
     }
 
+    /** Opens a past state. Only the present decides whether its definitions may run Java code. */
+    FlotillaDatabase openPast(KeySpace view, long timestamp) throws SQLException {
+        FlotillaDatabase state = new FlotillaDatabase(view, name, settings, true, sessionFactory, this, timestamp);
+        state.lobs.cleaner().close();
+        return state;
+    }
+
+    /** This object, unless it is a past state. */
+    public FlotillaDatabase present() {
+        return present;
+    }
+
+    /** 0 unless this is a past state. */
+    public long pastTs() {
+        return pastTs;
+    }
+
+    public PastDatabases past() {
+        return past;
+    }
+
+    /** Takes a fresh timestamp. */
+    public Moments moments() {
+        return new Moments(keySpace().history(), id);
+    }
+
+    /** Throws unless the user is an administrator in the newest catalog. */
+    public void checkAdministrator(SessionUser user) throws SQLException {
+        logins.checkAdministrator(user);
+    }
+
     public DatabaseActivity activity() {
         return activity;
     }
@@ -261,12 +310,20 @@ public final class FlotillaDatabase implements SqlDatabase {
                     .getSQLException();
         }
         logins.checkNotDropped(user);
-        return openSession(user, sessionSettings);
+        try {
+            return openSession(user, sessionSettings);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
     }
 
     /** Opens a session for the job of a user. */
     public SqlSession connectToAccount(String account) throws SQLException {
-        return openSession(logins.resume(account), Map.of());
+        return connectToAccount(account, Map.of());
+    }
+
+    public SqlSession connectToAccount(String account, Map<String, String> sessionSettings) throws SQLException {
+        return openSession(logins.resume(account), sessionSettings);
     }
 
     /** The same, unless the user was dropped. {@code drops} is as in {@link SessionUser}. */
@@ -503,6 +560,7 @@ public final class FlotillaDatabase implements SqlDatabase {
             last = mirror;
             mirror = null;
         }
+        past.close();
         activity.close();
         lobs.cleaner().close();
         statistics.close();

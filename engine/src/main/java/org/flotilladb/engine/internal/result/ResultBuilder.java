@@ -200,7 +200,7 @@ final class ResultBuilder implements AutoCloseable {
     }
 
     /** The rows of a finished result, as H2 reads them. */
-    private static final class StoredRows implements ResultExternal {
+    static final class StoredRows implements ResultExternal {
         private final ResultFile file;
         private final ResultFile.Run rows;
         private Iterator<Value[]> position;

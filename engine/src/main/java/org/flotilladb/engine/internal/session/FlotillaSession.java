@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
+import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -32,6 +33,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.mirror.PastDatabases;
 import org.flotilladb.engine.internal.mirror.SessionUser;
 import org.flotilladb.engine.internal.statement.StatementAnalyzer;
 import org.flotilladb.engine.internal.statement.StatementDescription;
@@ -45,6 +47,8 @@ import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.message.DbException;
+import org.h2.util.DateTimeUtils;
+import org.h2.util.TimeZoneProvider;
 import org.h2.util.Utils;
 
 /**
@@ -54,7 +58,15 @@ import org.h2.util.Utils;
 public final class FlotillaSession implements MovableSession {
     private static final String PUSHDOWN_SETTING = "PUSHDOWN";
 
+    /** The setting that names a moment of the past, in which the session then runs. */
+    public static final String AS_OF = "AS_OF";
+
+    /** The present one, also if the session reads the past. */
     private final FlotillaDatabase database;
+
+    /** Null unless the session reads the past. */
+    private final PastDatabases.Visit past;
+
     private final SessionUser login;
     private final String user;
     private final Staleness staleness = new Staleness();
@@ -78,13 +90,51 @@ public final class FlotillaSession implements MovableSession {
         }
         boolean pushesDown = Utils.parseBoolean(h2Settings.remove(PUSHDOWN_SETTING), true, false);
         this.activity = database.activity().open(user.name(), SlowStatementLog.take(h2Settings), this::cancel);
+        PastDatabases.Visit visit = null;
         try {
-            this.connection = new MirrorConnection(database, user, h2Settings, staleness, pushesDown, activity);
+            visit = visit(h2Settings.remove(AS_OF), h2Settings.get("TIME ZONE"));
+            this.connection = visit == null
+                    ? new MirrorConnection(database, user, h2Settings, staleness, pushesDown, activity)
+                    : new MirrorConnection(
+                            visit.database(),
+                            visit.accountFor(user.name()),
+                            h2Settings,
+                            staleness,
+                            pushesDown,
+                            activity);
         } catch (SQLException | RuntimeException e) {
-            activity.close();
+            try (PastDatabases.Visit unused = visit) {
+                activity.close();
+            }
             throw e;
         }
+        this.past = visit;
         this.runner = new StatementRunner(connection);
+    }
+
+    /** Returns null without a moment. */
+    private PastDatabases.Visit visit(String moment, String timeZone) throws SQLException {
+        if (moment == null || moment.isEmpty()) {
+            return null;
+        }
+        database.checkAdministrator(login);
+        TimeZoneProvider zone = timeZone == null ? DateTimeUtils.getTimeZone() : TimeZoneProvider.ofId(timeZone);
+        return database.past()
+                .visit(database.moments().timestamp(moment, ZoneId.of(zone.getId()), System.currentTimeMillis()));
+    }
+
+    /** Lets names and times mean the same as in the session whose statement has opened this one. */
+    public void copySettingsOf(SessionLocal caller) {
+        SessionSettings.copy(caller, h2Session(), mirror().sequences());
+        h2Session().setLazyQueryExecution(false);
+    }
+
+    /** The users of the past have no say: the login must still be that of an administrator. */
+    private void checkUser() throws SQLException {
+        if (past != null) {
+            checkLogin();
+        }
+        connection.checkUser();
     }
 
     /** Returns the current session of H2. It changes when the session moves to another mirror. */
@@ -132,7 +182,7 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public <T> T prepareKnown(String sql, SqlWork<T> work) throws SQLException {
         checkOpen();
-        connection.checkUser();
+        checkUser();
         KnownStatements.Known known = sql == null || mirror().retired()
                 ? null
                 : connection.statements().find(sql);
@@ -213,7 +263,7 @@ public final class FlotillaSession implements MovableSession {
 
     private StatementDescription describe(StatementLoop<?> loop, long nowNs) throws SQLException {
         checkOpen();
-        connection.checkUser();
+        checkUser();
         database.statistics().used(nowNs);
         return loop.describe();
     }
@@ -272,7 +322,7 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public DatabaseJobs jobs() {
-        return database.jobs().of(user);
+        return mirror().jobs().of(user);
     }
 
     @Override
@@ -310,7 +360,15 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public void checkLogin() throws SQLException {
-        connection.checkLogin();
+        if (past == null) {
+            connection.checkLogin();
+            return;
+        }
+        try {
+            database.checkAdministrator(login);
+        } catch (KeySpaceException e) {
+            throw SqlErrorConverter.convert(e).getSQLException();
+        }
     }
 
     // ---- sessions of a node -----------------------------------------------------------------------------------------
@@ -461,7 +519,7 @@ public final class FlotillaSession implements MovableSession {
     public void close() {
         if (!closed) {
             closed = true;
-            try {
+            try (past) {
                 connection.close();
             } finally {
                 activity.close();

@@ -68,6 +68,8 @@ public record StatementDescription(
         CALLS_ADMIN_FUNCTION,
         /** It reads a table of that schema. */
         READS_ADMIN_TABLE,
+        /** It calls a function for the past. That may run twice, but takes too long for a read of the newest versions. */
+        READS_HISTORY,
         SHOWS_SEQUENCES,
         /** One INSERT that fails if a row exists. */
         ONLY_INSERTS,
@@ -133,11 +135,15 @@ public record StatementDescription(
 
     /** Returns whether the text is one query that runs no other statements and has no effects. */
     public boolean onlyReads() {
-        return kind == Kind.QUERY && needsTimestamp() == null && !has(Trait.PASSES_CONNECTION);
+        return kind == Kind.QUERY && effect() == null && !has(Trait.PASSES_CONNECTION);
     }
 
     /** Returns why a query cannot read without a timestamp, or null if it only reads. */
     public @Nullable RemoteReadReason needsTimestamp() {
+        return effect() == null && has(Trait.READS_HISTORY) ? RemoteReadReason.FUNCTION : effect();
+    }
+
+    private @Nullable RemoteReadReason effect() {
         if (has(Trait.LOCKS_ROWS) || has(Trait.WRITES_IN_QUERY)) {
             return RemoteReadReason.LOCKING;
         }

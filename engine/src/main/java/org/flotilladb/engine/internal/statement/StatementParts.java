@@ -78,7 +78,9 @@ final class StatementParts {
         } else if (StatementEffects.isSequence(part)) {
             addSequence((Expression) part);
         }
-        if (StatementEffects.hasEffects(part)) {
+        if (StatementEffects.readsHistory(part)) {
+            traits.add(Trait.READS_HISTORY);
+        } else if (StatementEffects.hasEffects(part)) {
             traits.add(Trait.HAS_EFFECTS);
         } else if (StatementEffects.passesConnection(part)) {
             traits.add(Trait.PASSES_CONNECTION);

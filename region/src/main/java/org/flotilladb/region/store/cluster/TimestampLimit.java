@@ -103,6 +103,7 @@ public final class TimestampLimit {
             case GET -> request.getGet().getReadTs();
             case BATCH_GET -> request.getBatchGet().getReadTs();
             case SCAN -> request.getScan().getReadTs();
+            case CHANGES -> request.getChanges().getReadTs();
             case PREWRITE ->
                 newer(
                         newest(request.getPrewrite().getMutationsList()),

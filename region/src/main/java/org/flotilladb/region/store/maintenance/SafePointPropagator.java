@@ -123,6 +123,7 @@ public final class SafePointPropagator {
         if (cluster.clusterVersion() >= ClusterVersion.COMPACTION) {
             request.setWanted(wanted == Long.MAX_VALUE ? 0 : wanted).setForced(forced > forcedSettled ? forced : 0);
         }
+        request.setShortOfSpace(regions.disk().isShortOfSpace() && cluster.clusterVersion() >= ClusterVersion.HISTORY);
         wanted = Long.MAX_VALUE;
         TreeMap<Long, Long> reported = new TreeMap<>();
         unreported.values().removeIf(peer -> !isResolved(peer));

@@ -66,7 +66,7 @@ public final class MvccReader {
         }
     }
 
-    static boolean blocks(LockRecord lock, long readTs, long[] bypass) {
+    public static boolean blocks(LockRecord lock, long readTs, long[] bypass) {
         return lock.startTs() <= readTs
                 && lock.minCommitTs() <= readTs
                 && lock.changesValue()

@@ -1,6 +1,7 @@
 package org.flotilladb.region.store.mvcc;
 
 import java.util.Arrays;
+import java.util.NavigableSet;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -9,15 +10,20 @@ import org.flotilladb.region.runtime.KvStore.Family;
 /**
  * Validates the reads of a transaction: whether a range has the same content at the commit timestamp as at the start
  * timestamp. This fails if another transaction has a version between the two timestamps, or a lock with which it may
- * still commit there. Locks that change no value, and the writes of the transaction itself, are ignored. Thread-safe.
+ * still commit there. Locks that change no value, and the writes of the transaction itself, are ignored.
  */
 public final class ReadConflictCheck {
+    private static final int FEW_KEYS = 16;
+
     private final KvReader reader;
     private final long startTs;
     private final long commitTs;
     private final long[] bypass;
     private int locksLeft;
     private int versionsLeft;
+
+    /** Or null. */
+    private RecentVersions recent;
 
     /**
      * The result. Without a lock and a conflict, the content is unchanged up to the resume key.
@@ -41,6 +47,12 @@ public final class ReadConflictCheck {
         this.bypass = bypass;
         this.locksLeft = maxSteps;
         this.versionsLeft = maxSteps;
+    }
+
+    /** Lets long ranges be checked by the recent versions of the same data. Then only the loop may use this object. */
+    public ReadConflictCheck using(RecentVersions versions) {
+        recent = versions;
+        return this;
     }
 
     /**
@@ -77,7 +89,8 @@ public final class ReadConflictCheck {
     private Finding versions(byte[] lower, byte[] upper, long readTs) {
         try (KvCursor writes = reader.cursor(Family.WRITE, lower, upper)) {
             boolean more = writes.seek(lower);
-            while (more) {
+            NavigableSet<byte[]> changed = null;
+            for (int keys = 1; more; keys++) {
                 byte[] at = writes.key();
                 if (versionsLeft-- <= 0) {
                     return new Finding(null, null, 0, MvccKeys.userKey(at));
@@ -87,7 +100,16 @@ public final class ReadConflictCheck {
                 if (conflictTs != 0) {
                     return new Finding(null, MvccKeys.userKey(at), conflictTs, null);
                 }
-                more = writes.seek(MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength)));
+                byte[] next = MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength));
+                if (keys == FEW_KEYS && recent != null) {
+                    // The poll of a queue has read a range with all deleted rows of the history.
+                    recent.want(commitTs);
+                    changed = recent.covers(readTs)
+                            ? recent.keys(next, upper, readTs, commitTs, Math.max(0, versionsLeft) + 1)
+                            : null;
+                }
+                next = changed == null ? next : changed.ceiling(next);
+                more = next != null && writes.seek(next);
             }
         }
         return Finding.SAME;

@@ -53,7 +53,11 @@ public final class DiskSpaceGuard {
     public void check() {
         writtenSinceCheck = 0;
         long usable = settings.usableBytes().getAsLong();
+        boolean wasShort = isShortOfSpace();
         usableBytes = usable;
+        if (isShortOfSpace() && !wasShort) {
+            LOG.warn("Giving up the history of all databases: the disk has only {} MB of free space", usable >> 20);
+        }
         checksBelowHalf = usable < settings.minUsableBytes() / 2 ? checksBelowHalf + 1 : 0;
         if (usable < settings.minUsableBytes()) {
             if (full == null) {
@@ -81,6 +85,11 @@ public final class DiskSpaceGuard {
     /** Whether the free space is below the reserve. Other Stores receive this with every message. */
     public boolean isFull() {
         return full != null;
+    }
+
+    /** Whether so little space is left above the reserve that old versions should be removed. A witness has none. */
+    public boolean isShortOfSpace() {
+        return usableBytes / 2 < settings.minUsableBytes() && !settings.isWitness();
     }
 
     /** Whether a rejected deletion should be repeated, because a running compaction may hold the missing space. */

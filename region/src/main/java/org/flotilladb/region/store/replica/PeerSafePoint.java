@@ -69,6 +69,12 @@ public final class PeerSafePoint {
             case GET -> checkRead(request.getGet().getReadTs(), safePoint);
             case BATCH_GET -> checkRead(request.getBatchGet().getReadTs(), safePoint);
             case SCAN -> checkRead(request.getScan().getReadTs(), safePoint);
+            case CHANGES ->
+                checkRead(
+                        failPoints.hit("changes-below-safe-point")
+                                ? request.getChanges().getReadTs()
+                                : request.getChanges().getAfterTs(),
+                        safePoint);
             case PREWRITE -> checkStart(request.getPrewrite().getStartTs(), safePoint);
             case LOCK_KEYS -> checkStart(request.getLockKeys().getStartTs(), safePoint);
             case VALIDATE -> checkStart(request.getValidate().getStartTs(), safePoint);

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import org.flotilladb.proto.BatchGetRequest;
 import org.flotilladb.proto.BatchGetResponse;
+import org.flotilladb.proto.ChangesRequest;
+import org.flotilladb.proto.ChangesResponse;
 import org.flotilladb.proto.CheckStatusRequest;
 import org.flotilladb.proto.CheckStatusResponse;
 import org.flotilladb.proto.CommitRequest;
@@ -86,13 +88,14 @@ public final class CommandExecutor {
             command.answer.accept(rejection);
             return;
         }
-        if (!request.hasGet() && !request.hasBatchGet() && !request.hasScan()) {
+        if (!request.hasGet() && !request.hasBatchGet() && !request.hasScan() && !request.hasChanges()) {
             txn.loadLockCopies();
         }
         switch (request.getCommandCase()) {
             case GET -> get(command, request.getGet());
             case BATCH_GET -> batchGet(command, request.getBatchGet());
             case SCAN -> scan(command, request.getScan());
+            case CHANGES -> changes(command, request.getChanges());
             case PREWRITE -> new PrewriteCommand(txn, log, store, validation, command).run();
             case COMMIT -> commit(command, request.getCommit());
             case ROLLBACK -> rollback(command, request.getRollback());
@@ -239,6 +242,15 @@ public final class CommandExecutor {
             return;
         }
         answerRead(command, request.getReadTs(), RegionResponse.newBuilder().setScan(ScanPages.response(page)));
+    }
+
+    private void changes(PendingCommand command, ChangesRequest request) {
+        ChangesResponse.Builder page = validation.rejects(command, request.getRangesList())
+                ? null
+                : new ChangeReads(txn, store, command).run();
+        if (page != null) {
+            answerRead(command, RegionResponse.newBuilder().setChanges(page));
+        }
     }
 
     // ---- locks and their resolution --------------------------------------------------------------------------------

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Predicate;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader;
@@ -16,6 +17,7 @@ import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
+import org.flotilladb.region.store.mvcc.RecentVersions;
 
 /**
  * Reads the newest state of a Region for the commands of its leader. It takes versions from the blocks and locks from
@@ -36,6 +38,7 @@ public final class CommandReader implements KvReader {
     private final FailPoints failPoints;
     private final KeySpan keys;
     private final StoredLocks locks;
+    private final RecentVersions recentVersions;
     /** No transaction that started after this timestamp was rolled back before the reader was created. */
     private long rolledBackBefore;
     /** The highest start timestamp of a transaction that was rolled back since. */
@@ -45,7 +48,14 @@ public final class CommandReader implements KvReader {
      * @param rolledBackUpTo a timestamp allocated after all rows from other Regions were here; {@link Long#MAX_VALUE}
      *     until one is known
      */
-    CommandReader(BlockStore data, StoredLocks locks, FailPoints failPoints, Region region, long rolledBackUpTo) {
+    CommandReader(
+            BlockStore data,
+            StoredLocks locks,
+            RecentVersions.Memory memory,
+            FailPoints failPoints,
+            Region region,
+            long rolledBackUpTo) {
+        this.recentVersions = new RecentVersions(rolledBackUpTo, memory, failPoints);
         this.data = data;
         this.locks = locks;
         this.failPoints = failPoints;
@@ -61,12 +71,15 @@ public final class CommandReader implements KvReader {
             rolledBackSince = Math.max(rolledBackSince, MvccKeys.suffixTs(key));
         } else if (family == KvStore.Family.LOCK && !failPoints.hit("known-free-of-locks")) {
             locks.apply(key, value);
+        } else if (family == KvStore.Family.WRITE && value != null) {
+            recentVersions.add(key, value);
         }
     }
 
     /** Sets a timestamp that was allocated after this reader was created. */
     public void setRolledBackBefore(long timestamp) {
         rolledBackBefore = timestamp;
+        recentVersions.setStartTs(timestamp);
     }
 
     /** Must be called when all applied writes are visible. */
@@ -76,6 +89,16 @@ public final class CommandReader implements KvReader {
 
     void freeMemory() {
         locks.drop();
+        recentVersions.clear();
+    }
+
+    RecentVersions recentVersions() {
+        return recentVersions;
+    }
+
+    /** See {@link StoredLocks#visit}. */
+    void visitLocks(byte[] from, byte[] end, Predicate<Pair> visitor) {
+        locks.visit(from, end, visitor);
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------

@@ -93,7 +93,8 @@ final class ReadValidation {
 
     private ReadConflictCheck check(KvReader reader, long startTs, long commitTs, long[] bypass) {
         long upTo = store.failPoints().hit("validation-at-start") ? startTs : commitTs;
-        return new ReadConflictCheck(reader, startTs, upTo, bypass, MAX_STEPS);
+        return new ReadConflictCheck(reader, startTs, upTo, bypass, MAX_STEPS)
+                .using(txn.reader().recentVersions());
     }
 
     private static void look(ReadConflictCheck check, ValidateRequest request, ValidateResponse.Builder answer) {

@@ -275,7 +275,8 @@ public final class RegionTransactions {
         Region region = leader.region();
         StoredLocks locks = new StoredLocks(
                 store.data(), store.clock(), lockMemory, RegionData.lower(region), RegionData.upper(region));
-        reader = new CommandReader(store.data(), locks, store.failPoints(), region, rolledBackUpTo);
+        reader = new CommandReader(
+                store.data(), locks, lockMemory::resizeList, store.failPoints(), region, rolledBackUpTo);
     }
 
     /** Drops the reader before an entry changes more than single rows. {@link #applied} creates a new one. */

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -84,6 +85,23 @@ final class StoredLocks {
         return next == null || (end != null && Arrays.compareUnsigned(next.getKey(), end) >= 0)
                 ? null
                 : new Pair(next.getKey(), next.getValue());
+    }
+
+    /** Passes the locks of {@code [from, end)} in their order, until the visitor returns false. A null end means no bound. */
+    void visit(byte[] from, byte[] end, Predicate<Pair> visitor) {
+        if (hasCurrentCopy()) {
+            Pair next = first(from, end);
+            while (next != null && visitor.test(next)) {
+                next = first(Arrays.copyOf(next.key(), next.key().length + 1), end);
+            }
+            return;
+        }
+        try (KvCursor locks = data.cursor(Family.LOCK, from, end)) {
+            boolean more = locks.seek(from);
+            while (more && visitor.test(new Pair(locks.key(), locks.value()))) {
+                more = locks.next();
+            }
+        }
     }
 
     /**

@@ -27,7 +27,8 @@ class CommandReaderTest {
         data.write(batch);
         BlockStore blocks = new BlockStore(data, BlockSettings.of(new BlockMemory(0)), Runnable::run, FailPoints.OFF);
         StoredLocks locks = new StoredLocks(data, new ManualClock(), new LockMemory(() -> 0), new byte[0], null);
-        CommandReader reader = new CommandReader(blocks, locks, FailPoints.OFF, Region.getDefaultInstance(), 0);
+        CommandReader reader =
+                new CommandReader(blocks, locks, (from, to) -> true, FailPoints.OFF, Region.getDefaultInstance(), 0);
 
         BitSet areNew = reader.findNewKeys(IntStream.range(0, 60)
                 .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))

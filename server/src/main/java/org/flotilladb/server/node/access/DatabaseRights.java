@@ -63,6 +63,12 @@ final class DatabaseRights implements AccessRights {
                         contains(request.getPlacementRequest().getInquiry().getDatabase());
                     case LIST_WAITS ->
                         containsAll(request.getPlacementRequest().getListWaits().getPrefixesList());
+                    case HISTORY ->
+                        !request.getPlacementRequest().getHistory().hasHold()
+                                || contains(request.getPlacementRequest()
+                                        .getHistory()
+                                        .getHold()
+                                        .getKey());
                     case SPLIT_AT ->
                         contains(request.getPlacementRequest().getSplitAt().getKey());
                     default -> false;
@@ -86,6 +92,7 @@ final class DatabaseRights implements AccessRights {
                 canRead(request.getScan())
                         && (!request.hasReferences()
                                 || contains(request.getReferences().getKeyPrefix()));
+            case CHANGES -> request.getChanges().getRangesList().stream().allMatch(this::canRead);
             case READ_NEWEST -> canRead(request.getReadNewest());
             case PREWRITE -> permits(request.getPrewrite());
             case COMMIT -> containsAll(request.getCommit().getKeysList());

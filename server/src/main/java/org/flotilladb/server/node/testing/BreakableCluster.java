@@ -36,7 +36,7 @@ public final class BreakableCluster {
         for (int node = 1; node <= size; node++) {
             // A caller that ran the loop of a node would wait for its slow disk.
             StoreSettings settings = StoreSettings.of(node, addresses, NodeTiming.FAST.groups(), false);
-            nodes.add(new BreakableNode(EmbeddedNodes.embedded(settings.withFoundingByAll(), 0), network));
+            nodes.add(new BreakableNode(EmbeddedNodes.inMemory(settings.withFoundingByAll(), 0), network));
         }
     }
 

@@ -57,6 +57,18 @@ class DatabaseRightsTest {
     }
 
     @Test
+    void changesNeedRightsInEachRange() throws Exception {
+        DatabaseUsers users = usersOfNewDatabase();
+        DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));
+        ByteString own = ByteString.copyFrom(users.keyPrefixes().get(0));
+        RegionRequest.Builder request = RegionRequest.newBuilder();
+        request.getChangesBuilder().addRangesBuilder().setStart(own).setEnd(own.concat(FOREIGN));
+        assertTrue(permits(rights, request));
+        request.getChangesBuilder().addRangesBuilder().setStart(FOREIGN).setEnd(FOREIGN.concat(FOREIGN));
+        assertFalse(permits(rights, request));
+    }
+
+    @Test
     void earlyReadsNeedRightsToo() throws Exception {
         DatabaseUsers users = usersOfNewDatabase();
         DatabaseRights rights = new DatabaseRights("shop", KeyScope.of("shop", users));

@@ -33,6 +33,8 @@ public final class TransactionRequests {
 
     /** Commands of administrators, and questions that leave nothing unfinished. */
     private static final Set<String> SINGLE = new TreeSet<>(List.of(
+            "CHANGES",
+            "HISTORY",
             "LIST_WAITS",
             "INQUIRY",
             "JUDGE_LOCKS",

@@ -46,7 +46,7 @@ public record PlacementPolicy(
     private static final long MAX_MS = Long.MAX_VALUE / MS / 4;
 
     public static final PlacementPolicy DEFAULT =
-            new PlacementPolicy(3, 30 * 60_000 * MS, 10_000 * MS, 4, 16, true, 0, 10 * 60_000 * MS, 600_000, 30_000);
+            new PlacementPolicy(3, 30 * 60_000 * MS, 10_000 * MS, 4, 16, true, 0, 10 * 60_000 * MS, 3_600_000, 30_000);
 
     /** The given settings, with defaults for those that are missing. */
     public static PlacementPolicy of(PlacementSettings settings) {
