@@ -106,8 +106,18 @@ async function sail() {
   }
 }
 
-async function read() {
-  const entries = await askAny('entries');
+/** An instance sends the log after each change. If it ends, the next one does. */
+async function follow() {
+  for (let turn = 0; ; turn++) {
+    const events = new EventSource(`${instances[turn % instances.length].page}/api/entries/live`);
+    events.onmessage = event => showEntries(JSON.parse(event.data));
+    await new Promise(failed => { events.onerror = failed; });
+    events.close();
+    await pause(200);
+  }
+}
+
+function showEntries(entries) {
   byId('entries').replaceChildren(...entries.map(entry => {
     const line = document.createElement('li');
     const text = document.createElement('span');
@@ -146,16 +156,15 @@ function addInstance(number, page, state) {
 async function start() {
   showPages(await ask('', 'pages'), 'waiting');
   sail();
+  follow();
   byId('write').onsubmit = async event => {
     event.preventDefault();
     const text = byId('text').value;
     byId('text').value = '';
     await askAny('entries', { text });
-    await read();
   };
   for (;;) {
     showPages(await askAny('pages'), 'starting');
-    await read();
     await pause(POLL_MS);
   }
 }

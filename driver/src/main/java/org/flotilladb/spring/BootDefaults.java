@@ -16,6 +16,7 @@ public final class BootDefaults
         implements ApplicationContextInitializer<ConfigurableApplicationContext>, BeanFactoryPostProcessor {
     private static final String METRICS = "flotillaMetrics";
     private static final String NODES = "flotillaNodes";
+    private static final String LISTENERS = "flotillaListeners";
 
     static {
         // A modular application may leave the jars of Spring that it does not name on the class path.
@@ -36,6 +37,7 @@ public final class BootDefaults
         TestDatabaseFallback.addTo(beans);
         if (!beans.containsSingleton(NODES)) {
             beans.registerSingleton(NODES, new NodeLifecycle(beans));
+            beans.registerSingleton(LISTENERS, new ChangeMethods(beans));
         }
         if (ClassUtils.isPresent(
                         "io.micrometer.core.instrument.binder.MeterBinder", BootDefaults.class.getClassLoader())

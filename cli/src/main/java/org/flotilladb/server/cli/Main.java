@@ -17,6 +17,7 @@ import org.flotilladb.server.cli.backup.RestoreCommand;
 import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.recover.RecoverCommand;
+import org.flotilladb.server.cli.transfer.ChangesCommand;
 import org.flotilladb.server.cli.transfer.ExportCommand;
 import org.flotilladb.server.cli.transfer.ImportCommand;
 import picocli.CommandLine;
@@ -42,6 +43,7 @@ public final class Main implements Runnable {
             ConsoleCommand.class,
             ImportCommand.class,
             ExportCommand.class,
+            ChangesCommand.class,
             StatusCommand.class,
             ClusterCommand.class,
             CheckCommand.class,

@@ -43,6 +43,7 @@ final class MonitorConnection implements AutoCloseable {
                     "statements", "SELECT * FROM FLOTILLA.STATEMENTS ORDER BY TOTAL_MS DESC FETCH FIRST 200 ROWS ONLY"),
             Map.entry("jobs", "SELECT * FROM FLOTILLA.JOBS ORDER BY STARTED DESC FETCH FIRST 200 ROWS ONLY"),
             Map.entry("schedules", "SELECT * FROM FLOTILLA.SCHEDULES"),
+            Map.entry("subscriptions", "SELECT * FROM FLOTILLA.SUBSCRIPTIONS"),
             Map.entry("backups", "SELECT * FROM FLOTILLA_BACKUP_STATUS()"),
             Map.entry(
                     "columns",

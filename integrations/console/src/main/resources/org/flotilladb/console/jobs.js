@@ -1,9 +1,9 @@
-// Schema changes, imports, backups and statements in batches, and their schedules.
+// Schema changes, imports, backups and statements in batches, their schedules, and subscriptions.
 import { attempt, query } from './api.js';
 import { badge, button, card, code, confirmAction, element, meter, note, show, table } from './elements.js';
 import { duration } from './format.js';
 
-const LEVELS = { RUNNING: 'info', DONE: 'good', FAILED: 'bad', INTERRUPTED: 'warn' };
+const LEVELS = { RUNNING: 'info', DONE: 'good', FAILED: 'bad', INTERRUPTED: 'warn', ACTIVE: 'good', WAITING: 'warn', FAILING: 'bad', LOST: 'bad' };
 
 const root = element('div.stack', note('Loading …'));
 const state = row => badge(row.STATE.toLowerCase(), LEVELS[row.STATE]);
@@ -14,6 +14,7 @@ async function refresh() {
   const all = await attempt('jobs');
   const backups = await attempt('backups');
   const schedules = await attempt('schedules');
+  const subscriptions = await attempt('subscriptions');
   show(root, card('Backup schedules', table(backups, ['No backups are scheduled. To take one each hour and keep 24: ', code("CALL FLOTILLA_SCHEDULE_BACKUP('/backups', '1h', 24)")], [
     ['Database', each => each.DATABASE_NAME],
     ['Schedule', each => each.SCHEDULE],
@@ -25,6 +26,12 @@ async function refresh() {
     ['Statement', each => [code(each.STATEMENT), each.LAST_ERROR && element('p.error', each.LAST_ERROR)], 'statement'],
     ['Last run', each => [state({ STATE: each.LAST_STATE }), ' ', each.LAST_ENDED?.replace(/\.\d+/, '')], 'unbroken'],
     ['Rows', each => each.LAST_ROWS, 'number'],
+  ])), card('Subscriptions', table(subscriptions, 'There are no subscriptions. Listeners with a name appear here.', [
+    ['Name', each => each.SUBSCRIPTION_NAME],
+    ['Tables', each => each.TABLE_NAMES || 'all'],
+    ['State', state],
+    ['Lag', each => duration(each.LAG_MS), 'unbroken'],
+    ['Consumer', each => [each.CONSUMER, each.LAST_ERROR && element('p.error', each.LAST_ERROR)], 'statement'],
   ])), card('Jobs', table(all, 'There are no jobs. Schema changes, imports, backups and statements in batches appear here.', [
     ['Job', job => [element('strong', job.JOB_ID), ' ', job.KIND.toLowerCase()]],
     ['Description', job => [code(job.DESCRIPTION), job.ERROR && element('p.error', job.ERROR)], 'statement'],

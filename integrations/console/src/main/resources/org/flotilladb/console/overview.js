@@ -11,7 +11,7 @@ const data = {};
 let health, others;
 
 /** The queries whose rows belong to one database. */
-const OF_DATABASE = ['sessions', 'idleHolders', 'jobs', 'schedules'];
+const OF_DATABASE = ['sessions', 'idleHolders', 'jobs', 'schedules', 'subscriptions'];
 
 function state({ address, store }) {
   if (health.isUnknown) return badge('Unknown');

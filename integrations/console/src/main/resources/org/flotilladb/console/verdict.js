@@ -3,6 +3,7 @@ import { lacksRights } from './api.js';
 import { bytes, count, duration, plural } from './format.js';
 
 const LOW_DISK_SHARE = 0.05;
+const LONG_LAG_MS = 60000;
 const LONG_WAIT_MS = 1000;
 
 const warning = (sentence, remedy, view) => ({ level: 'warn', sentence, remedy, view });
@@ -22,7 +23,7 @@ function* nodeFindings(health, { stores = [], replication = [] }) {
   }
 }
 
-function* workFindings({ instances = [], sessions = [], idleHolders = [], backups = [], jobs = [], schedules = [] }) {
+function* workFindings({ instances = [], sessions = [], idleHolders = [], backups = [], jobs = [], schedules = [], subscriptions = [] }) {
   for (const session of idleHolders) {
     yield warning(`Session ${session.SESSION_ID} holds locks and runs no statement. Its transaction is ${duration(session.TRANSACTION_MS)} old.`,
       `It belongs to ${session.INSTANCE}, which may have forgotten a commit. Writers of its rows fail until it ends.`, 'sessions');
@@ -37,6 +38,14 @@ function* workFindings({ instances = [], sessions = [], idleHolders = [], backup
   }
   for (const schedule of schedules.filter(each => each.LAST_STATE === 'FAILED')) {
     yield warning(`The last run of the schedule '${schedule.SCHEDULE_NAME}' has failed.`, `Remove the cause before the next run: ${schedule.LAST_ERROR}`, 'jobs');
+  }
+  for (const { SUBSCRIPTION_NAME: name, STATE, LAG_MS, LAST_ERROR } of subscriptions) {
+    if (STATE === 'LOST') {
+      yield warning(`The subscription '${name}' has lost changes.`, 'Bring its consumer up to date from the tables, then remove it with FLOTILLA_UNSUBSCRIBE.', 'jobs');
+    } else if (LAG_MS >= LONG_LAG_MS) {
+      yield warning(`The subscription '${name}' is ${duration(LAG_MS)} behind, and keeps the history since then.`,
+        LAST_ERROR ? `Its listener fails: ${LAST_ERROR}` : 'Start its listener, or remove it with FLOTILLA_UNSUBSCRIBE.', 'jobs');
+    }
   }
   for (const job of jobs.filter(each => each.STATE === 'INTERRUPTED')) {
     yield warning(`Job ${job.JOB_ID} is interrupted.`, 'If no process continues it, repeat its command or cancel it.', 'jobs');

@@ -379,6 +379,7 @@ class ModuleDependencyTest {
                         "cli",
                         List.of(CLI),
                         List.of(
+                                "org.flotilladb",
                                 CONSOLE,
                                 BASE,
                                 SERVER,

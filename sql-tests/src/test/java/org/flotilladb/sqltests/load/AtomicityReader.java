@@ -1,11 +1,11 @@
 package org.flotilladb.sqltests.load;
 
-import java.util.concurrent.locks.LockSupport;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Reads the first and the last row of a large transaction during its commit. Each read must see both rows or none. Runs

@@ -1,6 +1,5 @@
 package org.flotilladb.sqltests.load;
 
-import org.flotilladb.sqltests.load.LargeTransactionClient.Checks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +7,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.sqltests.load.LargeTransactionClient.Checks;
 import org.flotilladb.sqltests.load.LargeTransactionClient.Step;
 import org.flotilladb.sqltests.processes.ClusterProcesses;
 import org.flotilladb.sqltests.processes.JavaProcess;
@@ -39,13 +39,15 @@ public final class LargeTransactionFigure {
             LargeTransactionFigure figure = new LargeTransactionFigure(directory, rows);
             switch (args.length > 1 ? args[1] : "file") {
                 case "file" -> figure.besideH2();
-                case "batches" -> figure.run(figure.fileUrl(), Checks.NONE, List.of(Step.INSERT, Step.UPDATE, Step.BATCHES));
+                case "batches" ->
+                    figure.run(figure.fileUrl(), Checks.NONE, List.of(Step.INSERT, Step.UPDATE, Step.BATCHES));
                 case "cluster" -> figure.onThreeNodes();
                 default -> throw new IllegalArgumentException("choose file, batches or cluster");
             }
         } finally {
             try (var paths = Files.walk(directory)) {
-                paths.sorted((a, b) -> b.compareTo(a)).forEach(path -> path.toFile().delete());
+                paths.sorted((a, b) -> b.compareTo(a))
+                        .forEach(path -> path.toFile().delete());
             }
         }
     }

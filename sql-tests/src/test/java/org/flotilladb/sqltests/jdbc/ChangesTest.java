@@ -1,0 +1,302 @@
+package org.flotilladb.sqltests.jdbc;
+
+import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.flotilladb.Changes;
+import org.flotilladb.sqltests.InBothPlaces;
+import org.flotilladb.sqltests.SqlPlace;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Reads committed changes in SQL and with listeners. */
+@InBothPlaces
+@Tag("heavy")
+@Timeout(120)
+class ChangesTest {
+    private final String url;
+    private final Changes changes;
+    private final Recorder heard = new Recorder();
+    private Connection admin;
+    private String from;
+
+    ChangesTest(SqlPlace place) {
+        url = place.url("changes");
+        changes = Changes.of(this::connect).tables("prices").interval(Duration.ofMillis(10));
+    }
+
+    private Connection connect() throws SQLException {
+        return DriverManager.getConnection(url, "sa", "p");
+    }
+
+    @BeforeEach
+    void open() throws SQLException {
+        admin = connect();
+        run("CALL FLOTILLA_SET_PLACEMENT('retention_ms', 3600000)");
+        run("CREATE TABLE prices (id INT PRIMARY KEY, n INT); CREATE TABLE names (name VARCHAR PRIMARY KEY)");
+        run("INSERT INTO prices VALUES (1, 10), (2, 20)");
+        from = run("CALL FLOTILLA_POSITION()").get(0);
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        admin.close();
+    }
+
+    @Test
+    void transactionsAppearInCommitOrderWithTheirNetEffect() throws SQLException {
+        try (Connection slow = connect()) {
+            slow.setAutoCommit(false);
+            rows(slow, "UPDATE prices SET n = 11 WHERE id = 1; UPDATE prices SET n = 12 WHERE id = 1");
+            rows(
+                    slow,
+                    "INSERT INTO prices VALUES (9, 9); DELETE FROM prices WHERE id = 9; INSERT INTO names VALUES 'a'");
+            run("DELETE FROM prices WHERE id = 2");
+            assertEquals(List.of("PRICES|DELETE"), read("TABLE_NAME, KIND", ""));
+            slow.commit();
+            rows(slow, "DELETE FROM prices; ROLLBACK");
+        }
+        run("UPDATE prices SET n = n; UPDATE names SET name = 'b'");
+
+        assertEquals(
+                List.of(
+                        "1|DELETE|{\"ID\":2}|{\"ID\":2,\"N\":20}|null",
+                        "2|UPDATE|{\"ID\":1}|{\"ID\":1,\"N\":10}|{\"ID\":1,\"N\":12}",
+                        "2|INSERT|{\"NAME\":\"a\"}|null|{\"NAME\":\"a\"}",
+                        "3|DELETE|{\"NAME\":\"a\"}|{\"NAME\":\"a\"}|null",
+                        "3|INSERT|{\"NAME\":\"b\"}|null|{\"NAME\":\"b\"}"),
+                read("DENSE_RANK() OVER (ORDER BY POSITION, TRANSACTION_ID), KIND, ROW_KEY, OLD_ROW, NEW_ROW", ""));
+    }
+
+    @Test
+    void replacedTableHasAResetAndItsCopiedRowsDoNotAppear() throws SQLException {
+        run("CREATE INDEX ON prices (n); INSERT INTO prices VALUES (3, 30); ALTER TABLE prices DROP COLUMN n");
+        run("INSERT INTO prices VALUES 4; DROP TABLE prices");
+
+        assertEquals(
+                List.of("INSERT|{\"ID\":3,\"N\":30}", "RESET|null", "INSERT|{\"ID\":4}", "RESET|null"),
+                read("KIND, NEW_ROW", ", 'prices'"));
+    }
+
+    @Test
+    void listenerFollowsATableWhileItAndOthersAreRedefined() throws Exception {
+        try (Changes.Registration unused = changes.listen(heard)) {
+            run("DROP TABLE names; DELETE FROM prices WHERE id = 1");
+            assertEquals(List.of("DELETE 1"), heard.next());
+            run("ALTER TABLE prices DROP COLUMN n");
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            run("INSERT INTO prices VALUES 3");
+            assertEquals("{\"ID\":3}", heard.batches.take().changes().get(0).newRow());
+        }
+        assertEquals(List.of("{\"ID\":1,\"N\":10}", "null", "null"), read("OLD_ROW", ", 'prices'"));
+    }
+
+    @Test
+    void valuesOfAllTypesAreJson() throws Exception {
+        run("CREATE TABLE kinds (t VARCHAR, b VARBINARY, d DOUBLE, m NUMERIC(30, 2), j JSON, a INT ARRAY, w TIMESTAMP,"
+                + " c CLOB, u UUID, e ENUM('x'), z INT)");
+        run(
+                "INSERT INTO kinds VALUES (U&'\"\\000a\\+01F600', X'00ff', 'NaN', 1e25, JSON '{\"k\":[1]}', ARRAY[1, NULL],"
+                        + " TIMESTAMP '2027-01-31 09:55:00', REPEAT('c', 5000), '00000000-0000-0000-0000-000000000001', 'x', NULL)");
+        changes.tables("kinds").from(from).readUntil("0s", heard);
+
+        Changes.Change change = heard.batches.take().changes().get(1);
+        assertEquals(
+                List.of(
+                        "\"\n\uD83D\uDE00",
+                        "00ff",
+                        "NaN",
+                        "10000000000000000000000000.00",
+                        "{\"k\":[1]}",
+                        "[1,null]",
+                        "2027-01-31T09:55:00",
+                        "c".repeat(5000),
+                        "00000000-0000-0000-0000-000000000001",
+                        "x"),
+                "tbdmjawcue"
+                        .chars()
+                        .mapToObj(c -> change.getString(Character.toString(c)))
+                        .toList());
+        assertNull(change.getLong("z"));
+    }
+
+    @Test
+    void userSeesOnlyTablesThatItMayReadNow() throws SQLException {
+        run("CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON names TO clerk");
+        run("DELETE FROM prices; INSERT INTO names VALUES 'a'");
+        String all = "SELECT TABLE_NAME FROM FLOTILLA_CHANGES('" + from + "', FLOTILLA_POSITION()";
+        try (Connection clerk = DriverManager.getConnection(url, "clerk", "p")) {
+            assertEquals(List.of("NAMES"), rows(clerk, all + ")"));
+            assertEquals("90096", stateOf(clerk, all + ", 'prices')"));
+            assertEquals("90040", stateOf(clerk, "CALL FLOTILLA_SUBSCRIBE('s', 'names')"));
+            run("REVOKE SELECT ON names FROM clerk");
+            assertEquals(List.of(), rows(clerk, all + ")"));
+        }
+    }
+
+    @Test
+    void mistypedTableIsAnError() {
+        for (Changes each : List.of(changes, changes.from(from), changes.subscription("s"))) {
+            assertEquals(
+                    "42S02",
+                    assertThrows(SQLException.class, () -> each.tables("price").listen(heard))
+                            .getSQLState());
+        }
+    }
+
+    @Test
+    void transactionIsDividedOnlyIfItExceedsABatch() throws Exception {
+        run("CREATE TABLE wide (id INT PRIMARY KEY, text VARCHAR)");
+        from = run("CALL FLOTILLA_POSITION()").get(0);
+        for (String range : List.of("1, 2", "3, 12")) {
+            run("INSERT INTO wide SELECT x, REPEAT('x', 1000000) FROM SYSTEM_RANGE(" + range + ")");
+        }
+        changes.tables("wide").from(from).readUntil("0s", heard);
+
+        List<Changes.Batch> batches = List.copyOf(heard.batches);
+        assertEquals(
+                List.of("2 true", "8 false", "2 true"),
+                batches.stream()
+                        .map(each -> each.changes().size() + " " + each.isComplete())
+                        .toList());
+        assertEquals(batches.get(0).position(), batches.get(1).position());
+    }
+
+    @Test
+    void listenerGetsAFailedBatchAgainAndDelaysNoCommit() throws Exception {
+        heard.fails.set(true);
+        try (Changes.Registration unused = changes.listen(heard)) {
+            run("DELETE FROM prices WHERE id = 1");
+            assertEquals("on purpose", heard.failures.take().getMessage());
+            run("DELETE FROM prices WHERE id = 2");
+            heard.fails.set(false);
+
+            assertEquals(List.of("DELETE 1"), heard.next());
+            assertEquals(List.of("DELETE 2"), heard.next());
+        }
+    }
+
+    @Test
+    void listenerIsToldOfAGapAndGoesOnAfterAReset() throws Exception {
+        Semaphore connections = new Semaphore(1);
+        List<Connection> opened = new ArrayList<>();
+        Changes.Connector gated = () -> {
+            connections.acquireUninterruptibly();
+            opened.add(connect());
+            return opened.get(opened.size() - 1);
+        };
+        try (Changes.Registration unused = Changes.of(gated).tables("prices").listen(heard)) {
+            opened.get(0).close();
+            heard.failures.take();
+            run("DELETE FROM prices WHERE id = 1; CALL FLOTILLA_COMPACT()");
+            connections.release(Integer.MAX_VALUE - 1);
+
+            assertEquals("55000", ((SQLException) heard.failures.take()).getSQLState());
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            run("DELETE FROM prices WHERE id = 2");
+            assertEquals(List.of("DELETE 2"), heard.next());
+        }
+    }
+
+    @Test
+    void subscriptionHasOneConsumerAndKeepsItsChangesWithoutAny() throws Exception {
+        Changes mailer = changes.subscription("mailer");
+        Recorder second = new Recorder();
+        Changes.Registration first = mailer.listen(heard);
+        run("INSERT INTO prices VALUES (3, 30)");
+        assertEquals(List.of("INSERT 3"), heard.next());
+        try (Changes.Registration standby = mailer.listen(second)) {
+            run("INSERT INTO prices VALUES (4, 40)");
+            assertEquals(List.of("INSERT 4"), heard.next());
+            assertNull(standby.position());
+            first.close();
+            run("INSERT INTO prices VALUES (5, 50)");
+            assertEquals(List.of("INSERT 5"), second.next());
+        }
+        assertEquals(List.of("mailer|prices|WAITING"), subscriptions("SUBSCRIPTION_NAME, TABLE_NAMES, STATE"));
+
+        run("UPDATE prices SET n = 0 WHERE id = 5; DELETE FROM prices WHERE id = 5; CALL FLOTILLA_COMPACT()");
+        try (Changes.Registration unused = mailer.listen(heard)) {
+            assertEquals(List.of("UPDATE 5", "DELETE 5"), heard.next());
+        }
+        assertEquals(List.of("TRUE"), run("CALL FLOTILLA_UNSUBSCRIBE('mailer')"));
+    }
+
+    @Test
+    void failingSubscriberIsShownAndARemovedSubscriptionBeginsWithAReset() throws Exception {
+        heard.fails.set(true);
+        try (Changes.Registration unused = changes.subscription("mailer").listen(heard)) {
+            run("DELETE FROM prices WHERE id = 1");
+            while (!subscriptions("STATE").equals(List.of("FAILING"))) {
+                LockSupport.parkNanos(10_000_000);
+            }
+            assertTrue(subscriptions("LAST_ERROR").get(0).contains("on purpose"));
+            heard.fails.set(false);
+            assertEquals(List.of("DELETE 1"), heard.next());
+
+            run("CALL FLOTILLA_UNSUBSCRIBE('mailer')");
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            assertFalse(subscriptions("STATE").isEmpty());
+        }
+        run("CALL FLOTILLA_UNSUBSCRIBE('mailer')");
+    }
+
+    private List<String> subscriptions(String columns) throws SQLException {
+        return run("SELECT " + columns + " FROM FLOTILLA.SUBSCRIPTIONS");
+    }
+
+    private List<String> read(String columns, String tables) throws SQLException {
+        return run("SELECT " + columns + " FROM FLOTILLA_CHANGES('" + from + "', FLOTILLA_POSITION()" + tables + ")");
+    }
+
+    private static String stateOf(Connection connection, String sql) {
+        return assertThrows(SQLException.class, () -> rows(connection, sql)).getSQLState();
+    }
+
+    private List<String> run(String sql) throws SQLException {
+        return rows(admin, sql);
+    }
+
+    private static final class Recorder implements Changes.Listener {
+        final BlockingQueue<Changes.Batch> batches = new LinkedBlockingQueue<>();
+        final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
+        final AtomicBoolean fails = new AtomicBoolean();
+
+        @Override
+        public void onChanges(Changes.Batch batch) {
+            if (fails.get()) {
+                throw new IllegalStateException("on purpose");
+            }
+            batches.add(batch);
+        }
+
+        @Override
+        public void onFailure(Throwable failure) {
+            failures.add(failure);
+        }
+
+        List<String> next() throws InterruptedException {
+            return batches.take().changes().stream()
+                    .map(each -> each.kind() + " " + (each.key() == null ? each.table() : each.getString("id")))
+                    .toList();
+        }
+    }
+}
