@@ -111,17 +111,17 @@ class DiskSpaceTest {
     @Test
     void diskThatFillsGivesUpTheHistoryAndRefusesNoWrite() throws Exception {
         start(400_000_000, 3_600_000);
-        String past = "SELECT * FROM FLOTILLA_AS_OF('" + value(connection, "CALL FLOTILLA_POSITION()") + "', 'VALUES 1')";
-        long writtenBytes = 0;
-        for (; writtenBytes < 450_000_000; writtenBytes += 400_000) {
-            value(connection, "UPDATE t SET content = SECURE_RAND(8000) WHERE id <= 50");
-            if (writtenBytes == 100_000_000) {
-                assertEquals("1", value(connection, past));
+        value(connection, "CREATE TABLE idle (id INT)");
+        String past =
+                "SELECT * FROM FLOTILLA_CHANGES('" + value(connection, "CALL FLOTILLA_POSITION()") + "', NULL, 'idle')";
+        SQLException ended = assertThrows(SQLException.class, () -> {
+            while (value(connection, past) != null) {
+                value(connection, "UPDATE t SET content = SECURE_RAND(8000) WHERE id <= 50");
+                // The small disk must last for the seconds in which the cluster reacts.
+                LockSupport.parkNanos(200_000_000);
             }
-            // The small disk must last for the seconds in which the versions are removed.
-            LockSupport.parkNanos(writtenBytes < 100_000_000 ? 0 : 100_000_000);
-        }
-        assertEquals("55000", assertThrows(SQLException.class, () -> value(connection, past)).getSQLState());
+        });
+        assertEquals("55000", ended.getSQLState(), ended::toString);
     }
 
     @Test

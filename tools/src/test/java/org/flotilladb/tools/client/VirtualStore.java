@@ -1,6 +1,5 @@
 package org.flotilladb.tools.client;
 
-import org.flotilladb.proto.PlacementSettings;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +16,7 @@ import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.ListLocksRequest;
 import org.flotilladb.proto.ListLocksResponse;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionRequest;
@@ -69,7 +69,9 @@ final class VirtualStore {
         store = new Store(
                 StoreSettings.of(1, List.of(ADDRESS), GroupSettings.DEFAULT, callerRuns)
                         .withHighestVersion(clusterVersion)
-                        .withPlacement(PlacementSettings.newBuilder().setRetentionMs(600_000).build()),
+                        .withPlacement(PlacementSettings.newBuilder()
+                                .setRetentionMs(600_000)
+                                .build()),
                 node,
                 node,
                 new SeededRandom(1),

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
@@ -105,7 +106,7 @@ public final class SubscriptionFunctions {
             @Nullable String position,
             @Nullable String error)
             throws SQLException {
-        return called(connection, name, (session, database) -> {
+        Optional<String> stored = called(connection, name, (session, database) -> {
             if (consumer == null || !NAME.matcher(consumer).matches()) {
                 throw SqlErrorConverter.invalid("The name of a consumer must be one line of 1 to 200 characters.");
             }
@@ -123,14 +124,15 @@ public final class SubscriptionFunctions {
                 return nextTs;
             });
             if (positionTs == 0) {
-                return null;
+                return Optional.empty();
             }
             // A failing consumer does not move, and must not renew a hold that has ended.
             if (error == null) {
                 database.keySpace().history().hold(CatalogKeys.subscription(database.id(), name), positionTs);
             }
-            return moments.position(positionTs);
+            return Optional.of(moments.position(positionTs));
         });
+        return stored.orElse(null);
     }
 
     /** {@code FLOTILLA_RELEASE(name, consumer)}: ends the turn of a consumer, so that another one need not wait. */
