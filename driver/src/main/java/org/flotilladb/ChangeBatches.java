@@ -17,6 +17,7 @@ final class ChangeBatches implements AutoCloseable {
 
     private final Connection connection;
     private final PreparedStatement query;
+    private final List<String> tables;
 
     interface Receiver<E extends Exception> {
         void accept(Batch batch) throws E;
@@ -26,6 +27,17 @@ final class ChangeBatches implements AutoCloseable {
         this.connection = connection;
         connection.setAutoCommit(true);
         this.query = connection.prepareStatement("SELECT * FROM FLOTILLA_CHANGES(?, ?, ?)");
+        this.tables = tables;
+        query.setObject(3, required(tables));
+    }
+
+    /** The form of the names in which a missing table is an error. */
+    static Object required(List<String> tables) {
+        return tables.isEmpty() ? new String[0] : String.join(",", tables);
+    }
+
+    /** From now on, a dropped table is no error. */
+    void allowMissingTables() throws SQLException {
         query.setObject(3, tables.toArray(String[]::new));
     }
 

@@ -73,7 +73,7 @@ final class ChangeFeed implements Changes.Registration {
     private void begin() throws SQLException {
         connect();
         if (turn != null) {
-            turn.subscribe(connection);
+            turn.subscribe(connection, ChangeBatches.required(settings.tables()));
         } else if (settings.from() != null) {
             position = batches.position(settings.from());
             batches.read(position, position, none -> {});
@@ -123,6 +123,7 @@ final class ChangeFeed implements Changes.Registration {
     /** Returns the pause before the next step. */
     private long step() throws SQLException {
         connect();
+        batches.allowMissingTables();
         if (turn != null && !takeTurn()) {
             return STANDBY_MS;
         }
@@ -151,7 +152,7 @@ final class ChangeFeed implements Changes.Registration {
             }
         } catch (SQLException e) {
             if (e.getErrorCode() == KeyHistory.NO_HISTORY_CODE) {
-                turn.subscribe(connection);
+                turn.subscribe(connection, settings.tables().toArray(String[]::new));
                 hasGap = true;
             }
             throw e;

@@ -51,7 +51,7 @@ public final class Changes {
         return new Changes(Objects.requireNonNull(connector), List.of(), null, null, DEFAULT_INTERVAL);
     }
 
-    /** Only these tables. A name may have a schema before a dot. It has no quotes, and its case does not matter. */
+    /** Only these tables. A name may have a schema before a dot. Its case matters only in double quotes. */
     public Changes tables(String... names) {
         return new Changes(
                 settings.connector(), List.of(names), settings.subscription(), settings.from(), settings.interval());
@@ -196,7 +196,11 @@ public final class Changes {
         /** Like {@link #getString}, for a column of integers. */
         public Long getLong(String column) {
             String text = getString(column);
-            return text == null ? null : Long.valueOf(text);
+            try {
+                return text == null ? null : Long.valueOf(text);
+            } catch (NumberFormatException e) {
+                throw new IllegalArgumentException("The column " + column + " has no integer: use getString.", e);
+            }
         }
     }
 }

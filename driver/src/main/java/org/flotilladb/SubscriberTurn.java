@@ -41,8 +41,7 @@ final class SubscriberTurn {
         this.settings = settings;
     }
 
-    synchronized void subscribe(Connection connection) throws SQLException {
-        Object tables = settings.tables().toArray(String[]::new);
+    synchronized void subscribe(Connection connection, Object tables) throws SQLException {
         ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
         isHeld = false;
         position = null;
@@ -68,7 +67,24 @@ final class SubscriberTurn {
         isHeld = stored != null;
         claimedNs = beganNs;
         storedError = error;
+        if (isHeld && !stored.equals(position)) {
+            checkTables(connection);
+        }
         handled(stored);
+    }
+
+    /** The subscription may have been replaced by one for other tables, whose changes this listener would skip. */
+    private void checkTables(Connection connection) throws SQLException {
+        isHeld = false;
+        try {
+            Object tables = settings.tables().toArray(String[]::new);
+            ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
+        } catch (SQLException e) {
+            position = null;
+            ChangeBatches.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription(), consumer);
+            throw e;
+        }
+        isHeld = true;
     }
 
     synchronized String position() {

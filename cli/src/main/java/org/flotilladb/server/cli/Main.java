@@ -230,7 +230,7 @@ public final class Main implements Runnable {
     @Override
     public void run() {
         throw new UsageException(
-                "a command is missing: demo, server, shell, console, import, export, status, cluster, check, backup, restore, certs, recover, bench,"
+                "a command is missing: demo, server, shell, console, import, export, changes, status, cluster, check, backup, restore, certs, recover, bench,"
                         + " classpath, completion, simulate or history (see 'flotilla --help')");
     }
 

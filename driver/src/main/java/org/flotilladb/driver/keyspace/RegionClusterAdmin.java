@@ -303,7 +303,8 @@ final class RegionClusterAdmin implements ClusterAdmin {
         return "Compacted " + running.size() + (running.size() == 1 ? " Store." : " Stores.")
                 + (silent.isEmpty() ? "" : " Skipped, because they do not respond: " + String.join(", ", silent) + ".")
                 + ((wanted - reached) >> TIMESTAMP_LOGICAL_BITS > OWN_TRANSACTION_MS
-                        ? " An open transaction keeps the rows that were deleted after " + time(reached) + "."
+                        ? " An open transaction or a subscription keeps the rows that were deleted after "
+                                + time(reached) + "."
                         : "");
     }
 

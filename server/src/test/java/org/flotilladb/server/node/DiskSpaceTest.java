@@ -134,7 +134,7 @@ class DiskSpaceTest {
             value(connection, "DELETE FROM t");
             value(connection, "CALL FLOTILLA_COMPACT()");
             String message = value(connection, "CALL FLOTILLA_COMPACT()");
-            assertTrue(message.contains("An open transaction keeps the rows"), message);
+            assertTrue(message.contains("or a subscription keeps the rows"), message);
             assertEquals("8000", value(reader, "SELECT OCTET_LENGTH(content) FROM t WHERE id = 7"));
             reader.commit();
         }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 /** Reads committed changes in SQL and with listeners. */
 @InBothPlaces
 @Tag("heavy")
-@Timeout(120)
+@Timeout(60)
 class ChangesTest {
     private final String url;
     private final Changes changes;
@@ -150,6 +150,52 @@ class ChangesTest {
             run("REVOKE SELECT ON names FROM clerk");
             assertEquals(List.of(), rows(clerk, all + ")"));
         }
+    }
+
+    @Test
+    void nameInQuotesSelectsExactlyOneTable() throws SQLException {
+        run("CREATE TABLE \"prices\" (id INT); CREATE SCHEMA s; CREATE TABLE s.\"a.b,c\" (id INT); DELETE FROM prices");
+        assertEquals(List.of("prices", "a.b,c"), read("TABLE_NAME", ", '\"prices\", s.\"a.b,c\"'"));
+    }
+
+    @Test
+    void droppedTableDoesNotStopTheChangesOfAnother() throws Exception {
+        Changes both = changes.tables("prices", "names");
+        both.subscription("both").listen(heard).close();
+        try (Changes.Registration unused = both.listen(heard)) {
+            run("DROP TABLE names");
+            assertEquals(List.of("RESET NAMES"), heard.next());
+            run("DELETE FROM prices WHERE id = 1");
+            assertEquals(List.of("DELETE 1"), heard.next());
+        }
+        try (Changes.Registration unused = both.subscription("both").listen(heard)) {
+            assertEquals(List.of("RESET NAMES", "DELETE 1"), heard.next());
+        }
+        run("CALL FLOTILLA_UNSUBSCRIBE('both')");
+    }
+
+    @Test
+    void subscriptionRefusesAListenerOfOtherTables() throws Exception {
+        try (Changes.Registration unused = changes.subscription("s").listen(heard)) {
+            Changes other = changes.tables("names").subscription("s");
+            assertEquals(
+                    "55000",
+                    assertThrows(SQLException.class, () -> other.listen(heard)).getSQLState());
+            changes.tables("PRICES").subscription("s").listen(heard).close();
+
+            // The listener may create its subscription again between the two calls.
+            while (!subscriptions("TABLE_NAMES").equals(List.of("names"))) {
+                try {
+                    run("CALL FLOTILLA_UNSUBSCRIBE('s'); CALL FLOTILLA_SUBSCRIBE('s', 'names')");
+                } catch (SQLException e) {
+                    assertEquals("55000", e.getSQLState());
+                }
+            }
+            while (!heard.failures.take().getMessage().contains("is for names")) {
+                assertEquals(List.of("names"), subscriptions("TABLE_NAMES"));
+            }
+        }
+        run("CALL FLOTILLA_UNSUBSCRIBE('s')");
     }
 
     @Test

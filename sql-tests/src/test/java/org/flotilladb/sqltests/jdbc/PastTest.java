@@ -65,7 +65,7 @@ class PastTest {
             assertEquals(ORDERS, run("SELECT * FROM " + asOf("SELECT * FROM orders")), ddl);
         }
         String script =
-                run("SELECT * FROM " + asOf("SCRIPT NODATA TABLE orders")).toString();
+                run("SELECT * FROM " + asOf("SCRIPT NODATA NOPASSWORDS")).toString();
         assertTrue(script.contains("PRIMARY KEY") && script.contains("CREATE INDEX"), script);
         run("CREATE TABLE orders AS SELECT * FROM " + asOf("SELECT * FROM orders"));
         assertEquals(ORDERS, run("SELECT * FROM orders"));

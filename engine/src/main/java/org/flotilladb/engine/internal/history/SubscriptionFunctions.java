@@ -2,11 +2,9 @@ package org.flotilladb.engine.internal.history;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -16,7 +14,6 @@ import org.flotilladb.engine.internal.job.Subscription;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.value.Value;
-import org.h2.value.ValueArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,35 +41,33 @@ public final class SubscriptionFunctions {
     /** {@code FLOTILLA_SUBSCRIBE(name, table, ...)}: creates a subscription that begins now, unless it exists. Returns its position. */
     public static String subscribe(Connection connection, String name, Value... tables) throws SQLException {
         return called(connection, name, (session, database) -> {
-            new TableSelection(session, tables).checkAllFound();
-            String names = shortened(Arrays.stream(tables)
-                    .flatMap(each ->
-                            Arrays.stream(each instanceof ValueArray array ? array.getList() : new Value[] {each}))
-                    .map(Value::getString)
-                    .collect(Collectors.joining(", ")));
+            TableSelection selection = new TableSelection(session, tables);
+            String names = shortened(selection.describe());
             Moments moments = database.moments();
             long nowTs = PastFunctions.settled(database, moments.nowTs());
             byte[] key = CatalogKeys.subscription(database.id(), name);
             long positionTs = database.transactions().run(transaction -> {
                 Subscription known = Subscription.of(transaction.get(key));
-                if (known == null
-                        && Subscription.all(transaction, database.id()).size() >= MAX_SUBSCRIPTIONS) {
+                if (known != null && !known.tables().equals(names)) {
+                    // The listeners of some tables would move the position past the changes of the others.
+                    throw new KeySpaceException(
+                            FailureKind.REFUSED,
+                            "The subscription '" + name + "' is for "
+                                    + (known.tables().isEmpty() ? "all tables" : known.tables())
+                                    + ". For other tables use another name, or first remove it with FLOTILLA_UNSUBSCRIBE.");
+                } else if (known != null) {
+                    return known.positionTs();
+                }
+                selection.checkAllFound();
+                if (Subscription.all(transaction, database.id()).size() >= MAX_SUBSCRIPTIONS) {
                     throw new KeySpaceException(
                             FailureKind.REFUSED,
                             "The database has " + MAX_SUBSCRIPTIONS + " subscriptions: look at FLOTILLA.SUBSCRIPTIONS,"
                                     + " and remove one with CALL FLOTILLA_UNSUBSCRIBE(name).");
                 }
-                Subscription next = known == null
-                        ? new Subscription(name, names, nowTs, "", 0, "")
-                        : new Subscription(
-                                name, names, known.positionTs(), known.consumer(), known.claimedTs(), known.error());
-                if (known == null) {
-                    database.keySpace().history().hold(key, nowTs);
-                }
-                if (!next.equals(known)) {
-                    next.store(transaction, database.id());
-                }
-                return next.positionTs();
+                database.keySpace().history().hold(key, nowTs);
+                new Subscription(name, names, nowTs, "", 0, "").store(transaction, database.id());
+                return nowTs;
             });
             return moments.position(positionTs);
         });
@@ -117,7 +112,8 @@ public final class SubscriptionFunctions {
                 if (known.isClaimed(moments.nowTs()) && !known.consumer().equals(consumer)) {
                     return 0;
                 }
-                long nextTs = Math.max(handledTs, known.positionTs());
+                // The position of a new consumer may belong to a removed subscription with this name.
+                long nextTs = Math.max(known.consumer().equals(consumer) ? handledTs : 0, known.positionTs());
                 String message = shortened(Objects.toString(error, ""));
                 new Subscription(name, known.tables(), nextTs, consumer, moments.nowTs(), message)
                         .store(transaction, database.id());

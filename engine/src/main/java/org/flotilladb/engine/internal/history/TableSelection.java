@@ -2,9 +2,11 @@ package org.flotilladb.engine.internal.history;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
@@ -30,9 +32,13 @@ final class TableSelection {
     /** Empty for all tables. */
     private final List<String> names = new ArrayList<>();
 
-    private final Set<String> found = new HashSet<>();
+    /** The names that must belong to a table at some moment, and that no moment has had yet. */
+    private final Set<String> missing = new LinkedHashSet<>();
 
-    /** @param arguments each is an array of names, or a text with names between commas */
+    /**
+     * @param arguments each is a text with names between commas, or an array of names. The tables of an array may have been dropped, which
+     *     must not stop a listener of other tables
+     */
     TableSelection(SessionLocal session, Value[] arguments) throws SQLException {
         this.session = session;
         for (Value argument : arguments) {
@@ -41,8 +47,14 @@ final class TableSelection {
             } else if (argument.getString() == null) {
                 throw SqlErrorConverter.invalid("The name of a table is NULL. Without names, all tables are read.");
             } else {
-                List.of(argument.getString().split(",", -1)).forEach(name -> names.add(name.strip()));
+                List<String> listed = split(argument.getString(), ',');
+                names.addAll(listed);
+                missing.addAll(listed);
             }
+        }
+        if (!session.getUser().isAdmin()) {
+            // A table that no longer exists has no rights, so the user would not hear of its end.
+            missing.addAll(names);
         }
         for (KeySpaceTable table : KeySpaceTable.all(session)) {
             if (!names.isEmpty() && isNamed(table.getSchema().getName(), table.getName())) {
@@ -50,30 +62,61 @@ final class TableSelection {
             }
         }
         if (!session.getUser().isAdmin()) {
-            // A table that no longer exists has no rights.
             checkAllFound();
         }
+    }
+
+    /** Divides a text at a character outside of double quotes. */
+    private static List<String> split(String text, char separator) {
+        List<String> parts = new ArrayList<>();
+        boolean isQuoted = false;
+        int start = 0;
+        for (int i = 0; i < text.length(); i++) {
+            isQuoted ^= text.charAt(i) == '"';
+            if (!isQuoted && text.charAt(i) == separator) {
+                parts.add(text.substring(start, i).strip());
+                start = i + 1;
+            }
+        }
+        parts.add(text.substring(start).strip());
+        return parts;
+    }
+
+    private static boolean matches(String written, @Nullable String actual) {
+        return written.startsWith("\"")
+                ? actual != null && written.equals('"' + actual.replace("\"", "\"\"") + '"')
+                : written.equalsIgnoreCase(actual);
     }
 
     private boolean isNamed(@Nullable String schema, String table) {
         boolean isNamed = names.isEmpty();
         for (String name : names) {
-            if (name.equalsIgnoreCase(schema + "." + table)
-                    || (name.equalsIgnoreCase(table)
-                            && session.getCurrentSchemaName().equals(schema))) {
-                found.add(name);
+            List<String> parts = split(name, '.');
+            boolean isInSchema = parts.size() == 1
+                    ? session.getCurrentSchemaName().equals(schema)
+                    : parts.size() == 2 && matches(parts.get(0), schema);
+            if (isInSchema && matches(parts.get(parts.size() - 1), table)) {
+                missing.remove(name);
                 isNamed = true;
             }
         }
         return isNamed;
     }
 
+    /** The same text for each order of the names, and for each case of those without quotes. */
+    String describe() {
+        return names.stream()
+                .map(name -> name.contains("\"") ? name : name.toLowerCase(Locale.ROOT))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", "));
+    }
+
     /** Throws if no moment so far has had one of the tables. A mistyped name would otherwise look like a table without changes. */
     void checkAllFound() {
-        for (String name : names) {
-            if (!found.contains(name)) {
-                throw DbException.get(ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1, name);
-            }
+        if (!missing.isEmpty()) {
+            throw DbException.get(
+                    ErrorCode.TABLE_OR_VIEW_NOT_FOUND_1, missing.iterator().next());
         }
     }
 
