@@ -166,7 +166,7 @@ class PastTest {
                 List.of("yesterday", "is no moment"),
                 List.of("2027-04-31 10:00", "is no moment"),
                 List.of("2999-01-01", "in the future"),
-                List.of("2001-01-01", "does not reach back"),
+                List.of("2001-01-01", "the oldest readable moment"),
                 List.of(foreign, "not one of this database"))) {
             before = each.get(0);
             SQLException e = assertThrows(SQLException.class, () -> run("SELECT * FROM " + asOf("VALUES 1")));
