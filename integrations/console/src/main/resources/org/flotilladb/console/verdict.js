@@ -51,7 +51,7 @@ function* workFindings({ instances = [], sessions = [], idleHolders = [], backup
     yield warning(`Job ${job.JOB_ID} is interrupted.`, 'If no process continues it, repeat its command or cancel it.', 'jobs');
   }
   for (const instance of instances.filter(each => !each.ANSWERS)) {
-    yield warning(`The instance ${instance.INSTANCE} does not answer.`, 'Check whether its process is paused or overloaded. Its sessions may hold locks.');
+    yield warning(`There is no answer from ${instance.INSTANCE}.`, 'Check whether its process is paused or overloaded. Its sessions may hold locks.');
   }
 }
 
