@@ -1,11 +1,14 @@
 package org.flotilladb.region.store;
 
+import static org.flotilladb.proto.Family.FAMILY_LOCK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
@@ -14,6 +17,7 @@ import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.maintenance.SplitKeyFinder;
 import org.flotilladb.region.store.mvcc.MvccKeys;
+import org.flotilladb.region.store.replica.RegionLoad;
 import org.flotilladb.region.store.replica.RegionLoad.Size;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +42,31 @@ class RegionSurveyTest {
             assertEquals(500, found.pieces().get(i).keys());
         }
         assertEquals(8, survey(region(0, 9000), 1L << 40, 2000).borders().size(), "by keys: 9000 in pieces of 1000");
+    }
+
+    @Test
+    void locksOfALargeCommitCountBeforeTheyAreVersions() {
+        write(0, 200, 1);
+        KvBatch batch = data.batch();
+        for (int i = 200; i < 2000; i++) {
+            batch.put(Family.LOCK, MvccKeys.prefix(key(i)), new byte[VALUE_BYTES]);
+        }
+        data.write(batch);
+
+        assertEquals(
+                List.of(ByteString.copyFrom(key(500)), ByteString.copyFrom(key(1000)), ByteString.copyFrom(key(1500))),
+                survey(region(0, 2000), 1L << 40, 1000).borders());
+    }
+
+    @Test
+    void sizeHasALockUntilItIsDeleted() {
+        RegionLoad load = new RegionLoad(0);
+        KeyWrite.Builder lock = KeyWrite.newBuilder().setFamily(FAMILY_LOCK).setKey(ByteString.copyFrom(key(1)));
+        load.wrote(List.of(
+                lock.setValue(ByteString.copyFrom(new byte[VALUE_BYTES])).build()));
+        assertEquals(new Size(key(1).length + VALUE_BYTES, 1), load.size());
+        load.wrote(List.of(lock.clearValue().setDelete(true).build()));
+        assertEquals(Size.NONE, load.size());
     }
 
     private static byte[] key(int number) {

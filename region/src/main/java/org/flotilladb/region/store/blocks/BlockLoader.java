@@ -2,6 +2,7 @@ package org.flotilladb.region.store.blocks;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
@@ -28,7 +29,7 @@ final class BlockLoader {
     }
 
     /**
-     * Reads the first keys of a span, or its last ones. Deleted keys count.
+     * Reads the first keys of a span, or its last ones. Deleted and locked keys count.
      *
      * @param stored contains this write batch, and perhaps later ones
      */
@@ -40,8 +41,18 @@ final class BlockLoader {
             loader = new BlockLoader(versions);
             covered = reverse ? loader.readLast(span, maxKeys) : loader.readFirst(span, lower, maxKeys);
         }
+        List<RowChange> locks = locks(stored, covered, reverse, maxKeys + 1);
+        if (locks.size() > maxKeys) {
+            // A large commit has locked more keys than fit the heap, and they have no versions yet.
+            byte[] beyond = locks.remove(reverse ? 0 : maxKeys).key();
+            KeySpan part = reverse
+                    ? new KeySpan(KeySpan.of(beyond).end(), covered.end())
+                    : new KeySpan(covered.start(), beyond);
+            loader.rows.removeIf(row -> !part.contains(row.key()));
+            covered = part;
+        }
         return RowBlock.of(covered, new RowBlock.Horizon(batch, 0, 0), loader.rows)
-                .after(locks(stored, covered));
+                .after(locks);
     }
 
     private KeySpan readFirst(KeySpan span, byte[] lower, int maxKeys) {
@@ -108,7 +119,8 @@ final class BlockLoader {
         return more && MvccKeys.isVersionOf(version, prefixLength, versions.key());
     }
 
-    private static List<RowChange> locks(KvReader stored, KeySpan span) {
+    /** The first or the last locks of a span, in ascending order. */
+    private static List<RowChange> locks(KvReader stored, KeySpan span, boolean reverse, int limit) {
         List<RowChange> found = new ArrayList<>();
         byte[] lower = MvccKeys.lowerBound(span.start());
         if (span.isOneKey()) {
@@ -118,11 +130,16 @@ final class BlockLoader {
             return found;
         }
         try (KvCursor locks = stored.cursor(Family.LOCK, lower, MvccKeys.upperBound(span.end()))) {
-            for (boolean more = locks.seek(lower); more; more = locks.next()) {
+            for (boolean more = reverse ? locks.seekBefore(null) : locks.seek(lower);
+                    more && found.size() < limit;
+                    more = reverse ? locks.previous() : locks.next()) {
                 if (MvccKeys.isExclusiveLock(locks.key())) {
                     found.add(new RowChange(0, MvccKeys.userKey(locks.key()), 0, null, true));
                 }
             }
+        }
+        if (reverse) {
+            Collections.reverse(found);
         }
         return found;
     }

@@ -3,8 +3,8 @@ package org.flotilladb.region.store.common;
 /**
  * The limits above which a Region is split automatically.
  *
- * @param maxBytes size of the rows: the keys and values of all versions, uncompressed
- * @param maxKeys number of versions
+ * @param maxBytes size of the rows: the keys and values of all versions and locks, uncompressed
+ * @param maxKeys number of versions and locks
  * @param maxRequestsPerSecond reads and writes that arrive as requests. Reads from this process are not counted,
  *     because they cost the leader's loop nothing. The limit does not apply to a Region with one peer: both halves
  *     would stay on the same Store

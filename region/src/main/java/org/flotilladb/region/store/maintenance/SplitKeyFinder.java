@@ -16,6 +16,7 @@ import org.flotilladb.region.store.replica.RegionLoad.Size;
 /**
  * Counts the rows of a Region and finds split keys, in small steps. Each step reads the newest state, so that no
  * snapshot stays open between steps; concurrent writes may be counted or not.
+ * A lock counts like the version that it will become, so a large commit spreads over many Regions before it is decided.
  * {@link SplitChecker} runs the steps one after another on the threads of its scheduler.
  */
 public final class SplitKeyFinder {
@@ -34,10 +35,9 @@ public final class SplitKeyFinder {
     private final SplitSettings limits;
     private final List<ByteString> borders = new ArrayList<>();
     private final List<Size> pieces = new ArrayList<>();
-    /** Where the next step begins in WRITE and in DEFAULT; null: the end was reached. */
-    private byte[] versionsFrom;
+    /** The next keys of versions, large values and locks; null where the end was reached. */
+    private final byte[][] from;
 
-    private byte[] largeFrom;
     private byte[] last;
     private int lastPrefix;
     private long bytes;
@@ -66,8 +66,7 @@ public final class SplitKeyFinder {
         this.limits = limits;
         lower = RegionData.lower(region);
         upper = RegionData.upper(region);
-        versionsFrom = lower;
-        largeFrom = lower;
+        from = new byte[][] {lower, lower, lower};
     }
 
     /** Estimates the size of a Region from RocksDB's approximate size and the first rows. */
@@ -90,32 +89,36 @@ public final class SplitKeyFinder {
         int rows = 0;
         int read = 0;
         try (KvCursor versions = data.cursor(Family.WRITE, lower, upper);
-                KvCursor large = data.cursor(Family.DEFAULT, lower, upper)) {
-            boolean more = versionsFrom != null && versions.seek(versionsFrom);
-            boolean moreLarge = largeFrom != null && large.seek(largeFrom);
-            while (more || moreLarge) {
+                KvCursor large = data.cursor(Family.DEFAULT, lower, upper);
+                KvCursor locks = data.cursor(Family.LOCK, lower, upper)) {
+            KvCursor[] cursors = {versions, large, locks};
+            for (int i = 0; i < from.length; i++) {
+                from[i] = from[i] != null && cursors[i].seek(from[i]) ? cursors[i].key() : null;
+            }
+            for (int i = lowest(); i >= 0; i = lowest()) {
                 if (rows++ >= STEP_ROWS || read >= STEP_BYTES) {
-                    versionsFrom = more ? versions.key() : null;
-                    largeFrom = moreLarge ? large.key() : null;
                     return true;
                 }
-                boolean version = more && (!moreLarge || Arrays.compareUnsigned(versions.key(), large.key()) <= 0);
-                KvCursor next = version ? versions : large;
-                int valueBytes = next.value().length;
-                if (!take(next.key(), valueBytes, version)) {
+                int valueBytes = cursors[i].value().length;
+                if (!take(from[i], valueBytes, !cursors[i].equals(large))) {
                     return false;
                 }
-                read += next.key().length + valueBytes;
-                if (version) {
-                    more = versions.next();
-                } else {
-                    moreLarge = large.next();
-                }
+                read += from[i].length + valueBytes;
+                from[i] = cursors[i].next() ? cursors[i].key() : null;
             }
         }
-        versionsFrom = null;
-        largeFrom = null;
         return false;
+    }
+
+    /** The family with the lowest key that is not counted yet, or -1 at the end. */
+    private int lowest() {
+        int lowest = -1;
+        for (int i = 0; i < from.length; i++) {
+            if (from[i] != null && (lowest < 0 || Arrays.compareUnsigned(from[i], from[lowest]) < 0)) {
+                lowest = i;
+            }
+        }
+        return lowest;
     }
 
     /** Counts a row. Returns false if the row would begin one piece too many. */
@@ -148,7 +151,7 @@ public final class SplitKeyFinder {
      * key.
      */
     public Found found() {
-        boolean complete = versionsFrom == null && largeFrom == null;
+        boolean complete = lowest() < 0;
         endPiece();
         Found all = new Found(List.copyOf(borders), List.copyOf(pieces), complete);
         Size total = all.total();

@@ -106,27 +106,24 @@ public final class MvccReader {
         byte[] from = reverse && resume != null ? resume : lower;
         byte[] to = reverse || resume == null ? upper : resume;
         try (KvCursor locks = reader.cursor(Family.LOCK, from, to)) {
-            return firstBlocking(locks, from, reverse, readTs, bypass) ? upToLock(page, locks, reverse) : page;
-        }
-    }
-
-    /**
-     * Moves the cursor to the first lock, in the order of the scan, that blocks the read. Returns false if there is
-     * none.
-     */
-    private static boolean firstBlocking(KvCursor locks, byte[] from, boolean reverse, long readTs, long[] bypass) {
-        boolean found = reverse ? locks.seekBefore(null) : locks.seek(from);
-        while (found) {
-            if (MvccKeys.isExclusiveLock(locks.key()) && blocks(LockRecord.decode(locks.value()), readTs, bypass)) {
-                return true;
+            int passed = 0;
+            for (boolean more = reverse ? locks.seekBefore(null) : locks.seek(from);
+                    more;
+                    more = reverse ? locks.previous() : locks.next()) {
+                if (MvccKeys.isExclusiveLock(locks.key())) {
+                    boolean blocks = blocks(LockRecord.decode(locks.value()), readTs, bypass);
+                    // The new keys of a large commit have no versions that would end the page.
+                    if (blocks || passed++ == MAX_KEYS) {
+                        return upToLock(page, locks, reverse, blocks);
+                    }
+                }
             }
-            found = reverse ? locks.previous() : locks.next();
         }
-        return false;
+        return page;
     }
 
-    /** The rows of the page before a lock. The page contains the lock only if there are no such rows. */
-    private static Page upToLock(Page page, KvCursor locks, boolean reverse) {
+    /** The rows of the page before a lock. The page contains a lock that blocks only if there are no such rows. */
+    private static Page upToLock(Page page, KvCursor locks, boolean reverse, boolean blocks) {
         byte[] key = MvccKeys.userKey(locks.key());
         int before = 0;
         for (Pair row : page.rows()) {
@@ -138,7 +135,7 @@ public final class MvccReader {
         }
         // The upper bound is exclusive, so a reverse scan that stopped before this key resumes directly after it.
         byte[] resume = reverse ? Arrays.copyOf(key, key.length + 1) : key;
-        LockInfo info = before == 0 ? LockRecord.decode(locks.value()).info(key) : null;
+        LockInfo info = blocks && before == 0 ? LockRecord.decode(locks.value()).info(key) : null;
         return new Page(page.rows().subList(0, before), resume, info);
     }
 

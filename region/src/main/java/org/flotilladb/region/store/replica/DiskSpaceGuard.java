@@ -87,7 +87,7 @@ public final class DiskSpaceGuard {
         return full != null;
     }
 
-    /** Whether so little space is left above the reserve that old versions should be removed. A witness has none. */
+    /** Whether so little space is left above the reserve that the history should be removed. A witness has none. */
     public boolean isShortOfSpace() {
         return usableBytes / 2 < settings.minUsableBytes() && !settings.isWitness();
     }

@@ -24,7 +24,7 @@ public final class RegionLoad {
     private static final int SAMPLES = 64;
     private static final int SAMPLED_OF = 16;
 
-    /** Bytes of keys and values, and the number of versions. */
+    /** Bytes of keys and values, and the number of versions and locks. */
     public record Size(long bytes, long keys) {
         public static final Size NONE = new Size(0, 0);
 
@@ -77,6 +77,9 @@ public final class RegionLoad {
 
     private Size size = Size.NONE;
     private Size written = Size.NONE;
+    /** The part of the size that is known to be in locks. */
+    private Size locks = Size.NONE;
+
     private boolean measured;
     private boolean awaitsCompaction;
     private long changes;
@@ -103,7 +106,9 @@ public final class RegionLoad {
         changes += applied.size();
         for (KeyWrite write : applied) {
             boolean version = write.getFamily() == Family.FAMILY_WRITE;
-            if (!write.getDelete() && (version || write.getFamily() == Family.FAMILY_DEFAULT)) {
+            if (write.getFamily() == Family.FAMILY_LOCK) {
+                wroteLock(write);
+            } else if (!write.getDelete() && (version || write.getFamily() == Family.FAMILY_DEFAULT)) {
                 bytes += write.getKey().size() + write.getValue().size();
                 keys += version ? 1 : 0;
                 deletions += version && WriteRecord.isDelete(write.getValue()) ? 1 : 0;
@@ -115,6 +120,19 @@ public final class RegionLoad {
             Size more = new Size(bytes, keys);
             size = size.plus(more);
             written = written.plus(more);
+        }
+    }
+
+    /** A deletion does not tell the size of its lock, so it takes the mean. */
+    private void wroteLock(KeyWrite write) {
+        if (!write.getDelete()) {
+            Size lock = new Size((long) write.getKey().size() + write.getValue().size(), 1);
+            locks = locks.plus(lock);
+            size = size.plus(lock);
+        } else if (locks.keys > 0) {
+            Size lock = new Size(locks.bytes / locks.keys, 1);
+            locks = locks.minus(lock);
+            size = size.minus(lock);
         }
     }
 

@@ -88,8 +88,11 @@ public final class CommandExecutor {
             command.answer.accept(rejection);
             return;
         }
-        if (!request.hasGet() && !request.hasBatchGet() && !request.hasScan() && !request.hasChanges()) {
-            txn.loadLockCopies();
+        boolean isRead = request.hasGet() || request.hasBatchGet() || request.hasScan() || request.hasChanges();
+        if (!isRead && !txn.loadLockCopies()) {
+            command.answer.accept(
+                    RegionErrors.notReady("the leader of Region " + txn.region().getId() + " still reads its locks"));
+            return;
         }
         switch (request.getCommandCase()) {
             case GET -> get(command, request.getGet());

@@ -2,6 +2,7 @@ package org.flotilladb.region.store.txn;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -32,6 +33,9 @@ public final class LockCopies {
 
     /** What one call of {@link #copyFrom} proposes at most. A follower must have it before a transfer times out. */
     private static final int MAX_STEP_ENTRIES = 8;
+
+    /** The copies lie among the locks of large commits. A leader that passed a million of these at once would lose its next election. */
+    private static final int MAX_LOAD_STEPS = 20_000;
 
     private static final byte[] NO_KEY = {};
 
@@ -165,11 +169,21 @@ public final class LockCopies {
         }
     }
 
-    /** @param sinceNs since when the holders have been able to renew their locks at this leader */
-    static void load(KvReader data, Region region, MemoryLocks locks, long sinceNs) {
+    /**
+     * Loads some copies, and returns the stored key at which to continue, or null at the end of the Region.
+     *
+     * @param sinceNs since when the holders have been able to renew their locks at this leader
+     */
+    static byte[] load(KvReader data, Region region, byte[] from, MemoryLocks locks, long sinceNs) {
         byte[] lower = RegionData.lower(region);
+        int steps = 0;
         try (KvCursor stored = data.cursor(KvStore.Family.LOCK, lower, RegionData.upper(region))) {
-            for (boolean more = stored.seek(lower); more; more = stored.next()) {
+            for (boolean more = stored.seek(Arrays.compareUnsigned(from, lower) > 0 ? from : lower);
+                    more;
+                    more = stored.next()) {
+                if (steps++ == MAX_LOAD_STEPS) {
+                    return stored.key();
+                }
                 byte[] key = MvccKeys.isLockCopy(stored.key()) ? MvccKeys.userKey(stored.key()) : null;
                 if (key != null && locks.get(key) == null) {
                     LockRecord record = LockRecord.decode(stored.value());
@@ -184,5 +198,6 @@ public final class LockCopies {
         } catch (InvalidProtocolBufferException e) {
             throw new StorageException(StorageException.Kind.DAMAGED_ROWS, "the copy of a row lock is damaged", e);
         }
+        return null;
     }
 }

@@ -54,8 +54,10 @@ public final class RegionTransactions {
     /** Names this leader in the locks that it grants. */
     private LockGrant grant;
 
-    /** Since when the range may have copies of locks that are not in memory; null if it has none. */
-    private Long unloadedSinceNs;
+    /** The stored key from which the range may have copies of locks that are not in memory; null if it has none. */
+    private byte[] unloadedFrom;
+
+    private long unloadedSinceNs;
 
     /**
      * @param timestamps requests a timestamp from the Placement Driver
@@ -115,6 +117,7 @@ public final class RegionTransactions {
                 .setTerm(term)
                 .build();
         history.begin(grant.toBuilder().setTerm(previousTerm).build(), freshTs, nowNs);
+        unloadedFrom = new byte[0];
         unloadedSinceNs = nowNs;
         raiseMaxTs(freshTs);
         openReader(freshTs);
@@ -133,15 +136,18 @@ public final class RegionTransactions {
     /** Called when the Region has taken over the keys of another one. */
     public void merged() {
         history.end();
+        unloadedFrom = new byte[0];
         unloadedSinceNs = store.clock().nanoTime();
     }
 
-    /** Called before each command that depends on row locks. Most Regions never have one. */
-    void loadLockCopies() {
-        if (unloadedSinceNs != null && !store.failPoints().hit("lock-copies-not-loaded")) {
-            LockCopies.load(store.data(), region(), memoryLocks, unloadedSinceNs);
+    /** Called before each command that depends on row locks. Most Regions never have one. Returns false if another call is needed. */
+    boolean loadLockCopies() {
+        if (unloadedFrom != null) {
+            unloadedFrom = store.failPoints().hit("lock-copies-not-loaded")
+                    ? null
+                    : LockCopies.load(store.data(), region(), unloadedFrom, memoryLocks, unloadedSinceNs);
         }
-        unloadedSinceNs = null;
+        return unloadedFrom == null;
     }
 
     /** Locks a key that no other transaction holds. */
