@@ -50,6 +50,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A scheduled backup has failed or is too old: FLOTILLA_BACKUP_STATUS() has the cause."
+      - alert: FlotillaBackupLogIsBehind
+        expr: max by (job) (flotilla_backup_log_lag_seconds) > 120
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The loss of all disks would cost {{ $value | humanizeDuration }} of commits: see FLOTILLA_BACKUP_STATUS()."
       - alert: FlotillaSubscriptionIsBehind
         expr: max by (job) (flotilla_subscription_lag_seconds) > 600
         for: 5m

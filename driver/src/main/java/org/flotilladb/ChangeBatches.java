@@ -18,6 +18,7 @@ final class ChangeBatches implements AutoCloseable {
     private final Connection connection;
     private final PreparedStatement query;
     private final List<String> tables;
+    private boolean allowsMissing;
 
     interface Receiver<E extends Exception> {
         void accept(Batch batch) throws E;
@@ -38,7 +39,10 @@ final class ChangeBatches implements AutoCloseable {
 
     /** From now on, a dropped table is no error. */
     void allowMissingTables() throws SQLException {
-        query.setObject(3, tables.toArray(String[]::new));
+        if (!allowsMissing) {
+            query.setObject(3, tables.toArray(String[]::new));
+            allowsMissing = true;
+        }
     }
 
     /** Returns the result of a query with one value. */

@@ -42,9 +42,13 @@ final class SubscriberTurn {
     }
 
     synchronized void subscribe(Connection connection, Object tables) throws SQLException {
-        ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
+        require(connection, tables);
         isHeld = false;
         position = null;
+    }
+
+    private void require(Connection connection, Object tables) throws SQLException {
+        ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
     }
 
     /** Takes or renews the turn if that is due, and returns whether this listener has it. */
@@ -77,8 +81,7 @@ final class SubscriberTurn {
     private void checkTables(Connection connection) throws SQLException {
         isHeld = false;
         try {
-            Object tables = settings.tables().toArray(String[]::new);
-            ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
+            require(connection, settings.tables().toArray(String[]::new));
         } catch (SQLException e) {
             position = null;
             ChangeBatches.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription(), consumer);

@@ -587,6 +587,7 @@ final class OpenDatabases {
             try (BackupSchedules backups = open.backups) {
                 if (keySpace.isOfThisProcess()) {
                     database.close();
+                    backups.storeChanges();
                 } else {
                     closeInTime(database);
                 }

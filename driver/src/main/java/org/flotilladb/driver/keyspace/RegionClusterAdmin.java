@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.CheckRegionResponse;
@@ -37,7 +38,6 @@ import org.flotilladb.region.client.routing.AdminClient;
  */
 final class RegionClusterAdmin implements ClusterAdmin {
     private static final int PAGE_REGIONS = 500;
-    private static final int TIMESTAMP_LOGICAL_BITS = 18;
     private static final String STORE_STATE_PREFIX = "STORE_";
 
     /** Longer than the limit of a check, after which a Store ends it. */
@@ -199,7 +199,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
     private static String time(long timestamp) {
         return timestamp == 0
                 ? ""
-                : Instant.ofEpochMilli(timestamp >>> TIMESTAMP_LOGICAL_BITS).toString();
+                : Instant.ofEpochMilli(KeyHistory.timeMs(timestamp)).toString();
     }
 
     private static String heldBack(SafePointStatus status) {
@@ -302,7 +302,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
         long reached = BlockingCalls.await(client.stores()).getSafePoint().getSafePoint();
         return "Compacted " + running.size() + (running.size() == 1 ? " Store." : " Stores.")
                 + (silent.isEmpty() ? "" : " Skipped, because they do not respond: " + String.join(", ", silent) + ".")
-                + ((wanted - reached) >> TIMESTAMP_LOGICAL_BITS > OWN_TRANSACTION_MS
+                + (KeyHistory.timeMs(wanted - reached) > OWN_TRANSACTION_MS
                         ? " An open transaction or a subscription keeps the rows that were deleted after "
                                 + time(reached) + "."
                         : "");

@@ -187,6 +187,12 @@ public record FlotillaMetric(
                     .of("backup_age_ms"),
             gauge(
                             SURVEY,
+                            "backup.log.lag",
+                            MS,
+                            "Longest time whose commits the log of a backup schedule has not stored")
+                    .of("backup_log_lag_ms"),
+            gauge(
+                            SURVEY,
                             "backups.failed",
                             NONE,
                             "Schedules whose last backup, or the check of whose place, has failed")

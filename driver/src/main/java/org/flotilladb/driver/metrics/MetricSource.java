@@ -60,6 +60,9 @@ public final class MetricSource {
         if (work.subscriptionLagMs() >= 0) {
             values.put("subscription_lag_ms", work.subscriptionLagMs());
         }
+        if (work.backupLogLagMs() >= 0) {
+            values.put("backup_log_lag_ms", work.backupLogLagMs());
+        }
         if (work.backupAgeMs() >= 0) {
             values.put("backup_age_ms", work.backupAgeMs());
         }

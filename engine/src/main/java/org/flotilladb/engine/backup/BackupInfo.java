@@ -8,6 +8,7 @@ import java.util.Locale;
  *
  * @param lineage the identity of the database, and the backup from which it was restored; empty for earlier formats
  * @param time the moment whose data the backup contains, by the clock of the process that took it
+ * @param timestamp of that moment in the database; 0 for earlier formats
  * @param keys the number of keys that the database had
  * @param changedKeys the number of keys and deletions in this file
  */
@@ -16,6 +17,7 @@ public record BackupInfo(
         String database,
         String lineage,
         Instant time,
+        long timestamp,
         boolean isIncremental,
         boolean isEncrypted,
         long keys,

@@ -11,6 +11,9 @@ public interface BackupSchedules extends AutoCloseable {
     /** Returns why this process does not see the backup that another one has written at this time, or an empty text. */
     String checkPlace(long database, long backupMs);
 
+    /** Stores the changes that the logs still lack, and waits 20 seconds at most. For a process that closes a key space of its own. */
+    void storeChanges();
+
     /** Writes what {@link #takeLast} needs. Returns false if no database has a schedule. */
     boolean prepareLast();
 

@@ -2,7 +2,7 @@ package org.flotilladb.engine.factory;
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.backup.ScheduleFunctions;
+import org.flotilladb.engine.internal.backup.ScheduleStatus;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.job.JobRegistry;
@@ -14,31 +14,37 @@ import org.flotilladb.engine.keyspace.KeySpace;
  * The jobs and scheduled backups of all databases in a key space.
  *
  * @param backupAgeMs the longest time since the last backup of a schedule, or since its start; -1 without a schedule
+ * @param backupLogLagMs the longest time whose commits a schedule with a log has not stored; -1 without one
  * @param failedSchedules the schedules whose last backup has failed
  * @param failedStatements the scheduled statements whose last run has failed
  * @param subscriptionLagMs how far the slowest subscription is behind; -1 without one
  */
 public record BackgroundWork(
-        long unfinishedJobs, long backupAgeMs, long failedSchedules, long failedStatements, long subscriptionLagMs) {
+        long unfinishedJobs,
+        long backupAgeMs,
+        long backupLogLagMs,
+        long failedSchedules,
+        long failedStatements,
+        long subscriptionLagMs) {
 
     /** Blocks, and throws the errors of the key space. */
     public static BackgroundWork of(KeySpace keySpace) {
         Set<Long> databases = new DatabaseDirectory(keySpace).namesByNumber().keySet();
         return new AutonomousTransactions(keySpace).read(reader -> {
-            List<ScheduleFunctions.ScheduleAge> schedules = databases.stream()
-                    .flatMap(id -> ScheduleFunctions.age(reader, id).stream())
+            List<ScheduleStatus> schedules = databases.stream()
+                    .flatMap(id -> ScheduleStatus.of(reader, id).stream())
                     .toList();
             return new BackgroundWork(
                     databases.stream()
                             .mapToLong(id -> JobRegistry.unfinishedCount(keySpace, reader, id))
                             .sum(),
+                    schedules.stream().mapToLong(ScheduleStatus::ageMs).max().orElse(-1),
                     schedules.stream()
-                            .mapToLong(ScheduleFunctions.ScheduleAge::ageMs)
+                            .filter(ScheduleStatus::hasLog)
+                            .mapToLong(ScheduleStatus::unsavedMs)
                             .max()
                             .orElse(-1),
-                    schedules.stream()
-                            .filter(ScheduleFunctions.ScheduleAge::hasFailed)
-                            .count(),
+                    schedules.stream().filter(ScheduleStatus::hasFailed).count(),
                     databases.stream()
                             .mapToLong(id -> JobSchedule.failedCount(reader, id))
                             .sum(),

@@ -3,9 +3,11 @@ package org.flotilladb.engine.factory;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.backup.LogCoverage;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.backup.VerifiedBackup;
@@ -17,8 +19,11 @@ import org.flotilladb.engine.internal.backup.FirstRestore;
 import org.flotilladb.engine.internal.backup.StagedDatabase;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
+import org.flotilladb.engine.internal.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.backup.file.StoredLog;
 import org.flotilladb.engine.internal.backup.place.BackupLocation;
 import org.flotilladb.engine.internal.backup.place.PlacedFile;
+import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 
 /** Finds, verifies and restores backups, and starts their schedules. The driver, the nodes and the command line call it. Safe for many threads. */
@@ -44,18 +49,37 @@ public final class StoredBackups {
                 file, () -> BackupFile.read(BackupPaths.locate(file).file()).info());
     }
 
+    /** Returns what the log has after each readable backup of a directory, by the location of the backup. Empty if there is no log. */
+    public static Map<String, LogCoverage> coverage(String source) throws SQLException {
+        BackupLocation location = BackupPaths.locate(source);
+        return location.isFile()
+                ? Map.of()
+                : BackupErrors.converted(location, () -> new StoredLog(location.place()).coverage());
+    }
+
     /**
-     * Reads a backup completely, with the earlier backups that it needs.
+     * Reads a backup completely, with the earlier backups that it needs, and with the changes that follow it in a directory.
      *
-     * @param source a file, or a directory whose newest backup is used
-     * @param notAfter later backups are ignored; may be null
+     * @param source a file, or a directory whose newest state is used
+     * @param notAfter later backups and changes are ignored; may be null
      */
     public static VerifiedBackup verify(String source, Instant notAfter, BackupListener listener) throws SQLException {
         BackupLocation location = BackupPaths.locate(source);
-        return BackupErrors.converted(location, () -> {
-            List<PlacedFile> files = BackupDirectory.select(location, notAfter);
-            return BackupRestore.verify(files.get(files.size() - 1), listener);
-        });
+        return BackupErrors.converted(
+                location, () -> BackupRestore.verify(RestorePoint.at(location, notAfter), listener));
+    }
+
+    /** Whether a text has the form of a result of {@code FLOTILLA_POSITION()}. */
+    public static boolean isPosition(String text) {
+        return Moments.isPosition(text);
+    }
+
+    /** Like {@link #verify}, for the state at a position that the log has. */
+    public static VerifiedBackup verifyPosition(String source, String position, BackupListener listener)
+            throws SQLException {
+        BackupLocation location = BackupPaths.locate(source);
+        return BackupErrors.converted(
+                location, () -> BackupRestore.verify(RestorePoint.atPosition(location, position), listener));
     }
 
     /**

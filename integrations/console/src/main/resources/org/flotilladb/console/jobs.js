@@ -19,6 +19,7 @@ async function refresh() {
     ['Database', each => each.DATABASE_NAME],
     ['Schedule', each => each.SCHEDULE],
     ['Last backup', each => [state(each), each.AGE_SECONDS != null && ` ${duration(1000 * each.AGE_SECONDS)} ago`], 'unbroken'],
+    ['A total loss would cost', each => each.UNSAVED_SECONDS == null ? 'everything' : `the last ${duration(1000 * each.UNSAVED_SECONDS)}`, 'unbroken'],
     ['Result', each => each.MESSAGE],
   ])), card('Scheduled statements', table(schedules, ['No statements are scheduled. To let rows expire: ', code("CALL FLOTILLA_SCHEDULE('old visits', '10min', 'DELETE FROM visits WHERE expires < CURRENT_TIMESTAMP')")], [
     ['Name', each => each.SCHEDULE_NAME],

@@ -212,7 +212,8 @@ final class SafePointCoordinator {
                 propose(PlacementEntry.newBuilder().setClosedSafePoint(state.safePoint()));
             }
         } else if (hold != null && isOverdue(hold)) {
-            LOG.warn("A subscription is too far behind, and loses its history: see FLOTILLA.SUBSCRIPTIONS");
+            LOG.warn(
+                    "A subscription or the log of a backup is too far behind, and loses its history: see FLOTILLA.SUBSCRIPTIONS and FLOTILLA_BACKUP_STATUS()");
             propose(PlacementEntry.newBuilder().setHold(hold.toBuilder().clearTimestamp()));
         } else if (listenedNs > silenceNs() || isForced()) {
             move(nowNs);
@@ -291,7 +292,8 @@ final class SafePointCoordinator {
         } else if (hold != null
                 && hold.getTimestamp() <= retainedTs
                 && (oldest == null || hold.getTimestamp() < oldest.startTs)) {
-            status.setHeldBackAt(hold.getTimestamp()).setHeldBackBy("a subscription, see FLOTILLA.SUBSCRIPTIONS");
+            status.setHeldBackAt(hold.getTimestamp())
+                    .setHeldBackBy("a subscription, see FLOTILLA.SUBSCRIPTIONS, or the log of a backup");
         } else if (oldest != null && oldest.startTs <= retainedTs) {
             status.setHeldBackAt(oldest.startTs)
                     .setHeldBackBy(

@@ -1,6 +1,7 @@
 package org.flotilladb.region.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.flotilladb.region.group.GroupSettings;
@@ -107,6 +108,18 @@ class TimestampOracleTest {
         clock.pass(64 * HOUR_MS);
         oracle.lead(TimestampFormat.of(START_MS, 0), isAlone);
         assertEquals(isAlone, oracle.followsClock());
+    }
+
+    @Test
+    void loneMemberWhoseClockWasYearsAheadKeepsItsOrderAndAdmitsTheDistance() {
+        clock.wallMs += 20_000 * HOUR_MS;
+        oracle.lead(TimestampFormat.of(START_MS, 0), true);
+        long bound = oracle.nextBound();
+        clock.wallMs = START_MS;
+        lead(bound);
+
+        assertTrue(next() > bound);
+        assertFalse(oracle.followsClock());
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Measures the delay and the cost of listeners in three application processes, and what an hour of history costs a database. */
+/** Measures the delay and the cost of listeners and of the log of backups in three application processes, and what an hour of history costs a database. */
 @Tag("figures")
 class ChangeFigures {
     private static final int SECONDS = Integer.getInteger("flotilla.seconds", 10);
@@ -57,26 +57,20 @@ class ChangeFigures {
         fill("small", SMALL_ROWS);
         fill("large", LARGE_ROWS);
         tell(instances, "small 100");
-        rate(3 * SECONDS, () -> update("small", SMALL_ROWS));
-        for (int round = 0; round < ROUNDS; round++) {
-            StringBuilder line = new StringBuilder("updates per second");
-            for (String listener : List.of("", "small 100", "large 100")) {
-                tell(instances, listener);
-                line.append(
-                        listener.isEmpty()
-                                ? " alone: "
-                                : listener.startsWith("small")
-                                        ? ", beside three listeners of their table: "
-                                        : ", of another: ");
-                line.append(rate(SECONDS, () -> update("small", SMALL_ROWS)));
-            }
-            System.out.println(line);
-        }
+        rate(5 * SECONDS, () -> update("small", SMALL_ROWS));
+        compare(
+                "three listeners of their table",
+                4 * ROUNDS,
+                SECONDS / 3 + 1,
+                isOn -> tell(instances, isOn ? "small 100" : ""));
         tell(instances, "");
         for (int intervalMs : List.of(100, 10)) {
             delay("small", SMALL_ROWS, intervalMs);
             delay("large", LARGE_ROWS, intervalMs);
         }
+        // At ten reads a second, the JVMs would need an hour to compile them.
+        tell(instances, "large 1");
+        TimeUnit.SECONDS.sleep(4L * SECONDS);
         for (String listener : List.of("", "large 100")) {
             tell(instances, listener);
             long beforeMs = processorMs();
@@ -85,6 +79,46 @@ class ChangeFigures {
                     "three idle instances %s listeners: %.1f %% of a core%n",
                     listener.isEmpty() ? "without" : "with", (processorMs() - beforeMs) / 20.0 / SECONDS);
         }
+    }
+
+    @Test
+    void measureLogOfBackups() throws Exception {
+        startInstances();
+        fill("small", SMALL_ROWS);
+        Switch log = isOn -> {
+            run("CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1"
+                    + (isOn ? ", '10s')" : ")"));
+            while (!writer.createStatement()
+                    .executeQuery("SELECT 1 FROM FLOTILLA_BACKUP_STATUS() WHERE STATE = 'DONE'")
+                    .next()) {
+                update("small", SMALL_ROWS);
+            }
+        };
+        log.set(true);
+        rate(4 * SECONDS, () -> update("small", SMALL_ROWS));
+        compare("the log of a backup", 2 * ROUNDS, SECONDS, log);
+    }
+
+    private interface Switch {
+        void set(boolean isOn) throws Exception;
+    }
+
+    /** Each round measures without and with, in changing order, so that JVMs which still get faster favor neither. */
+    private void compare(String what, int rounds, int seconds, Switch feature) throws Exception {
+        long[] sums = new long[2];
+        List<String> ratios = new ArrayList<>();
+        for (int round = 0; round < rounds; round++) {
+            long[] rates = new long[2];
+            for (int side : List.of(round % 2, 1 - round % 2)) {
+                feature.set(side == 1);
+                rates[side] = rate(seconds, () -> update("small", SMALL_ROWS));
+                sums[side] += rates[side];
+            }
+            ratios.add("%.2f".formatted(rates[1] / (double) rates[0]));
+        }
+        System.out.printf(
+                "updates per second: %d alone, %.2f of that beside %s; rounds: %s%n",
+                sums[0] / rounds, sums[1] / (double) sums[0], what, ratios);
     }
 
     /** Versions pile up for the retention time, so a rate that falls from round to round would fall for an hour. */

@@ -8,12 +8,16 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.time.temporal.TemporalAccessor;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.flotilladb.driver.DatabaseAccess;
 import org.flotilladb.driver.DatabaseRestores;
 import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.LogCoverage;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.factory.StoredBackups;
 import org.flotilladb.server.cli.common.CliException;
@@ -36,7 +40,7 @@ public final class RestoreCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "SOURCE",
-            description = "The file of a backup, or a directory or s3://BUCKET/PREFIX for its newest backup.")
+            description = "The file of a backup, or a directory or s3://BUCKET/PREFIX for its newest state.")
     private String source;
 
     @Parameters(
@@ -49,13 +53,18 @@ public final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--at",
             paramLabel = "TIME",
-            description = "Use the newest backup up to this time: '2027-01-31 02:00', or 2027-01-31T02:00Z for UTC.")
+            description = {
+                "Use the newest state up to this time: '2027-01-31 09:54:30', or 2027-01-31T09:54:30Z for UTC.",
+                "With a log of changes, also a result of FLOTILLA_POSITION()."
+            })
     private String at;
 
-    @Option(names = "--list", description = "Only list the backups. Needs no URL.")
+    @Option(names = "--list", description = "Only list the backups, and the times that their log covers. Needs no URL.")
     private boolean list;
 
-    @Option(names = "--verify", description = "Only read the backup and compare its checksums. Needs no URL.")
+    @Option(
+            names = "--verify",
+            description = "Only read the backup and its log, and compare their checksums. Needs no URL.")
     private boolean verify;
 
     @Option(names = "--discard", description = "Only remove what an interrupted restore has written to the URL.")
@@ -109,6 +118,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private void list() throws SQLException {
         int damaged = 0;
+        Map<String, LogCoverage> logs = StoredBackups.coverage(source);
         for (String file : StoredBackups.list(source)) {
             String name = new File(file).getName();
             try {
@@ -119,9 +129,34 @@ public final class RestoreCommand implements Callable<Integer> {
                 System.out.println(name + ": " + ErrorFormatter.of(e));
                 damaged++;
             }
+            if (logs.containsKey(file)) {
+                print(logs.get(file));
+            }
         }
         if (damaged > 0) {
             throw new CliException("not all backups in " + source + " are readable; take a new one with --full");
+        }
+        if (logs.values().stream().anyMatch(log -> !log.problem().isEmpty())) {
+            throw new CliException(
+                    "files of the log in " + source + " are missing; the times after a later backup are not affected");
+        }
+    }
+
+    private static void print(LogCoverage log) {
+        Instant until = log.until().truncatedTo(ChronoUnit.SECONDS);
+        if (log.files() > 0) {
+            System.out.printf(
+                    Locale.ROOT,
+                    "  each second up to %s, from %,d %s of changes%n",
+                    until,
+                    log.files(),
+                    log.files() == 1 ? "file" : "files");
+        }
+        if (!log.problem().isEmpty()) {
+            System.out.println("  gap: " + log.problem());
+        } else if (log.gapUntil() != null) {
+            System.out.println(
+                    "  gap: no log from " + until + " to " + log.gapUntil().truncatedTo(ChronoUnit.SECONDS));
         }
     }
 
@@ -138,14 +173,16 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private String restore(ProgressBar bar) throws SQLException {
         int threadCount = threads.count();
-        VerifiedBackup backup = StoredBackups.verify(source, at == null ? null : time(at), bar);
-        String what = backup.info().file() + ": " + backup.info().summary() + ".";
-        if (verify) {
-            return "Verified " + what;
+        try (VerifiedBackup backup = at != null && StoredBackups.isPosition(at.strip())
+                ? StoredBackups.verifyPosition(source, at.strip(), bar)
+                : StoredBackups.verify(source, at == null ? null : time(at), bar)) {
+            if (verify) {
+                return "Verified " + backup.describe() + ".";
+            }
+            String target = target(backup.info().database());
+            String name = DatabaseRestores.restore(backup, target, connections.login(), threadCount, bar);
+            return "Restored the database " + name + " from " + backup.describe() + ".";
         }
-        String target = target(backup.info().database());
-        String name = DatabaseRestores.restore(backup, target, connections.login(), threadCount, bar);
-        return "Restored the database " + name + " from " + what;
     }
 
     private String target(String database) {
@@ -169,7 +206,8 @@ public final class RestoreCommand implements Callable<Integer> {
                     : Instant.from(time);
         } catch (DateTimeParseException e) {
             throw new UsageException(
-                    "--at wants a time such as '2027-01-31 02:00' or 2027-01-31T02:00:00Z, but got '" + text + "'");
+                    "--at wants a time such as '2027-01-31 02:00' or 2027-01-31T02:00:00Z, or a position, but got '"
+                            + text + "'");
         }
     }
 }

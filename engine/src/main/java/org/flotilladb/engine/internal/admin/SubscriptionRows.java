@@ -49,7 +49,7 @@ final class SubscriptionRows {
         return new Value[] {
             JobRows.text(subscription.name()),
             JobRows.text(subscription.tables()),
-            JobRows.text(subscription.positionTs() < oldestTs ? "LOST" : state),
+            JobRows.text(subscription.isLost(oldestTs) ? "LOST" : state),
             JobRows.text(isClaimed ? subscription.consumer() : ""),
             JobRows.text(moments.position(subscription.positionTs())),
             ValueBigint.get(subscription.lagMs(moments.nowTs())),

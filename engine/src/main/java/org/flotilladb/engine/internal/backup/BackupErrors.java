@@ -29,7 +29,8 @@ public final class BackupErrors {
         try {
             return work.run();
         } catch (DamagedBackupException e) {
-            throw damaged(e, "Use another copy of the file, or an earlier backup.");
+            throw damaged(
+                    e, "Use another copy of the file, or an earlier " + (e.isOfLog() ? "time with --at." : "backup."));
         } catch (IOException e) {
             throw error("Cannot use " + path + " for backups: " + reason(e) + ".", ErrorCode.IO_EXCEPTION_1, e);
         } catch (KeySpaceException e) {

@@ -47,10 +47,10 @@ final class BackupJob {
     }
 
     /** Writes a full backup. The caller ends the job, which is null if the key space is frozen. */
-    BackupInfo runScheduled(OwnedJob owned, BackupPlace place, long timeMs, int threads) throws SQLException {
+    BackupInfo runScheduled(OwnedJob owned, BackupPlace place, LongSupplier nowMs, int threads) throws SQLException {
         job = owned;
         try (WorkerThreads workers = new WorkerThreads("flotilla-backup", threads)) {
-            return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, () -> timeMs, workers));
+            return BackupErrors.converted(place, () -> write(BackupLocation.of(place), true, nowMs, workers));
         }
     }
 
@@ -114,8 +114,8 @@ final class BackupJob {
         Lineage lineage = ownership.next();
         Attempt attempt = parent -> database.content().read(reader -> {
             reader.start();
-            BackupFile.Header header =
-                    BackupFile.Header.after(parent, database.name(), timeMs.getAsLong(), lineage, seal);
+            BackupFile.Header header = BackupFile.Header.after(
+                    parent, database.name(), timeMs.getAsLong(), reader.startTs(), lineage, seal);
             try (PendingBackup pending = new PendingBackup(target, before, header);
                     BackupWriter writer = new BackupWriter(pending.begin(), header, parent, passphrase, workers)) {
                 copy(new DatabaseSnapshot(reader, database.id()), writer);

@@ -2,6 +2,8 @@ package org.flotilladb.engine.internal.backup;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Locale;
 import java.util.Map;
 import org.flotilladb.engine.BatchWriter;
 import org.flotilladb.engine.backup.BackupInfo;
@@ -9,48 +11,78 @@ import org.flotilladb.engine.backup.BackupListener;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.VerifiedBackup;
 import org.flotilladb.engine.internal.backup.file.BackupChain;
-import org.flotilladb.engine.internal.backup.file.ChainReader;
+import org.flotilladb.engine.internal.backup.file.FoldedLog;
 import org.flotilladb.engine.internal.backup.file.Passphrase;
 import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.backup.file.StateReader;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 
-/** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Immutable. */
+/** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Used by one thread. */
 public final class BackupRestore implements VerifiedBackup {
-    private static final int REPORT_KEYS = 4096;
-    private static final int LARGE_VALUE_BYTES = 1 << 16;
+    private static final int LOG_THREADS = 8;
 
+    private final RestorePoint point;
     private final BackupChain chain;
     private final Passphrase passphrase;
-    private final CatalogSummary catalog;
+    private final FoldedLog log;
+    private final CatalogSummary catalog = new CatalogSummary();
 
-    private BackupRestore(BackupChain chain, Passphrase passphrase, CatalogSummary catalog) {
-        this.passphrase = passphrase;
-        this.chain = chain;
-        this.catalog = catalog;
+    private BackupRestore(RestorePoint point, BackupListener listener) {
+        this.point = point;
+        this.chain = point.chain();
+        this.passphrase = info().isEncrypted() || !point.log().isEmpty() ? Passphrase.ofProcess() : Passphrase.NONE;
+        this.log = new FoldedLog(point, passphrase, listener);
     }
 
-    /** Reads a backup and the earlier backups that it needs. */
-    public static BackupRestore verify(PlacedFile file, BackupListener listener) throws IOException {
-        BackupChain chain = BackupChain.endingWith(file);
+    /** Reads a backup, the earlier backups that it needs, and the log up to the point. */
+    public static BackupRestore verify(RestorePoint point, BackupListener listener) throws IOException {
+        BackupRestore restore = new BackupRestore(point, listener);
+        try {
+            restore.read(listener);
+        } catch (IOException | RuntimeException e) {
+            restore.close();
+            throw e;
+        }
+        if (!point.note().isEmpty()) {
+            listener.note(point.note());
+        }
+        return restore;
+    }
+
+    private void read(BackupListener listener) throws IOException {
+        try (WorkerThreads workers = new WorkerThreads("flotilla-restore-log", LOG_THREADS)) {
+            log.read(workers);
+        }
         byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
-        Passphrase passphrase = chain.newest().info().isEncrypted() ? Passphrase.ofProcess() : Passphrase.NONE;
-        CatalogSummary catalog = new CatalogSummary();
-        try (ChainReader keys = new ChainReader(chain, passphrase)) {
+        try (StateReader keys = new StateReader(chain, passphrase, log, "Verifying", listener)) {
             while (keys.next()) {
                 if (PortableKeys.startsWith(keys.key(), catalogRows)) {
                     catalog.add(keys.value());
                 }
-                if (keys.keys() % REPORT_KEYS == 1 || keys.value().length >= LARGE_VALUE_BYTES) {
-                    listener.progress(
-                            "Verifying", keys.keys(), chain.newest().trailer().keys(), keys.sizeBytes());
-                }
             }
         }
-        return new BackupRestore(chain, passphrase, catalog);
+    }
+
+    @Override
+    public String describe() {
+        int files = point.log().size();
+        String changes = String.format(
+                Locale.ROOT,
+                ", and its changes up to %s from %,d %s",
+                Instant.ofEpochMilli(point.timeMs()),
+                files,
+                files == 1 ? "file" : "files");
+        return info().file() + ": " + info().summary() + (files == 0 ? "" : changes);
+    }
+
+    @Override
+    public void close() {
+        log.close();
     }
 
     @Override
@@ -76,7 +108,7 @@ public final class BackupRestore implements VerifiedBackup {
                 load(staged, values, threads, listener);
                 continuesHere = continuesAtSource(values.schedule());
                 staged.publish(
-                        DatabaseIdentity.restoredFrom(chain.newest(), target),
+                        DatabaseIdentity.restoredFrom(chain.newest(), !point.omitsChanges(), target),
                         values.schedule() == null ? null : ScheduleState.restoredFrom(info(), continuesHere));
             } catch (IOException | SQLException | RuntimeException e) {
                 discard(staged, e);
@@ -99,6 +131,7 @@ public final class BackupRestore implements VerifiedBackup {
     private boolean continuesAtSource(BackupSchedule schedule) throws IOException, SQLException {
         PlacedFile source = chain.newest().path();
         return schedule != null
+                && !point.omitsChanges()
                 && schedule.place().isSameAs(source.place())
                 && source.equals(PlaceSurvey.of(source.place()).last());
     }
@@ -125,15 +158,12 @@ public final class BackupRestore implements VerifiedBackup {
 
     private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener)
             throws IOException, SQLException {
-        long totalKeys = chain.newest().trailer().keys();
-        try (ChainReader keys = new ChainReader(chain, passphrase);
+        try (StateReader keys = new StateReader(chain, passphrase, log, "Restoring", listener);
                 BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(threads, staged::write)) {
-            listener.progress("Restoring", 0, totalKeys, 0);
             while (keys.next()) {
                 byte[] value = values.of(keys.key(), keys.value());
-                if (value != null
-                        && writer.add(Map.entry(keys.key(), value), 1, (long) keys.key().length + value.length)) {
-                    listener.progress("Restoring", keys.keys(), totalKeys, keys.sizeBytes());
+                if (value != null) {
+                    writer.add(Map.entry(keys.key(), value), 1, (long) keys.key().length + value.length);
                 }
             }
             writer.flush();

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +31,7 @@ public final class BackupScheduler implements BackupSchedules {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
     private static final long POLL_MS = 1000;
     private static final long MAX_JOIN_MS = 1000;
+    private static final long MAX_STORE_MS = 20_000;
 
     private final ScheduleHost host;
     private final LongSupplier nowMs;
@@ -36,8 +39,8 @@ public final class BackupScheduler implements BackupSchedules {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
 
-    /** By the number of the database. Used by the polling thread, like the next two fields. */
-    private Map<Long, BackupSchedule> schedules = Map.of();
+    /** By the number of the database. */
+    private volatile Map<Long, BackupSchedule> schedules = Map.of();
 
     private long epoch = -1;
     private String lastFailure = "";
@@ -85,19 +88,43 @@ public final class BackupScheduler implements BackupSchedules {
         if (!host.hasTurn()) {
             return;
         }
-        KeySpace keySpace = host.keySpace();
-        long newest = keySpace.catalogEpoch(true);
-        if (newest != epoch) {
+        refresh().forEach((id, schedule) -> {
+            ScheduledDatabase database = databases.get(id);
+            if (closed.getCount() > 0 && database != null) {
+                database.follow(schedule);
+            }
+        });
+    }
+
+    private synchronized Map<Long, BackupSchedule> refresh() {
+        long newest = host.keySpace().catalogEpoch(true);
+        if (newest != epoch && closed.getCount() > 0) {
             schedules = readSchedules(databases);
+            databases.forEach((id, database) -> database.runLog(closed.getCount() > 0
+                    && schedules.containsKey(id)
+                    && schedules.get(id).hasLog()));
             // A registry without jobs has no thread, so it needs no closing.
             databases.keySet().retainAll(schedules.keySet());
             epoch = newest;
         }
-        schedules.forEach((id, schedule) -> {
-            if (closed.getCount() > 0) {
-                databases.get(id).follow(schedule);
+        return schedules;
+    }
+
+    @Override
+    public void storeChanges() {
+        try (WorkerThreads worker = new WorkerThreads("flotilla-backup-log", 1)) {
+            if (refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
+                CompletableFuture.runAsync(() -> databases.values().forEach(ScheduledDatabase::storeChanges), worker)
+                        .orTimeout(MAX_STORE_MS, TimeUnit.MILLISECONDS)
+                        .join();
             }
-        });
+        } catch (KeySpaceException | CompletionException e) {
+            if (!schedules.isEmpty()) {
+                LOG.warn(
+                        "The last changes are not in the log of the backups until the database is opened again: {}",
+                        e.toString());
+            }
+        }
     }
 
     /** @param known receives the databases with a schedule that it lacks */

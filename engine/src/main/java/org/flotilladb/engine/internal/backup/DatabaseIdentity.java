@@ -10,8 +10,10 @@ import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
 import org.flotilladb.engine.internal.backup.file.Lineage;
 import org.flotilladb.engine.internal.backup.place.DirectoryPlace;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
  * What a database knows about its descent and its rights to places. See "Owners" in docs/internals/backup-format.md.
@@ -21,17 +23,26 @@ import org.flotilladb.engine.internal.codec.RowWriter;
  * @param inherited the place from which the database was restored, until it has tried to take it over; or an empty text
  * @param granted the place that an administrator has handed to the database, until it has taken it over; or an empty text
  */
-record DatabaseIdentity(Lineage lineage, boolean predatesIdentities, String home, String inherited, String granted) {
+public record DatabaseIdentity(
+        Lineage lineage, boolean predatesIdentities, String home, String inherited, String granted) {
     private static final int FORMAT = 1;
 
-    static DatabaseIdentity restoredFrom(BackupFile file, RestoreTarget target) {
-        boolean inherits = file.header().database().equals(target.database());
+    /** @param hasWholeLog false if the place has later changes, which a successor would discard */
+    static DatabaseIdentity restoredFrom(BackupFile file, boolean hasWholeLog, RestoreTarget target) {
+        boolean inherits = hasWholeLog && file.header().database().equals(target.database());
         return new DatabaseIdentity(
                 new Lineage(draw(), 0, file.path().name(), file.header().id()),
                 false,
                 target.keySpace().directory(),
                 inherits ? file.path().place().toString() : "",
                 "");
+    }
+
+    public static boolean isRestored(KeyTransaction reader, long database) {
+        return !of(reader.get(CatalogKeys.identity(database)))
+                .lineage
+                .originName()
+                .isEmpty();
     }
 
     private static long draw() {

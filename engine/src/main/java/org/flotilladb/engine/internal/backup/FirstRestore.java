@@ -3,7 +3,6 @@ package org.flotilladb.engine.internal.backup;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
@@ -16,8 +15,8 @@ import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupFile;
 import org.flotilladb.engine.internal.backup.file.DamagedBackupException;
 import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.backup.file.RestorePoint;
 import org.flotilladb.engine.internal.backup.place.BackupLocation;
-import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
@@ -159,12 +158,10 @@ public final class FirstRestore implements BackupListener {
             BackupErrors.converted(source, this::createEmpty);
             return false;
         }
-        backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, true);
-        LOG.warn(
-                "Restored the new database {} from {}: {}",
-                target.database(),
-                backup.info().file(),
-                backup.info().summary());
+        try (backup) {
+            backup.restore(target, DatabaseBackups.DEFAULT_THREADS, this, true);
+        }
+        LOG.warn("Restored the new database {} from {}", target.database(), backup.describe());
         return true;
     }
 
@@ -173,19 +170,22 @@ public final class FirstRestore implements BackupListener {
         BackupLocation location = BackupPaths.locate(source);
         if (location.isFile()) {
             try {
-                return BackupRestore.verify(location.file(), this);
+                return BackupRestore.verify(RestorePoint.at(location, null), this);
             } catch (NoSuchFileException e) {
                 throw notCreated("the file " + location
                         + " does not exist. Correct RESTORE_FROM, or end it with / if it names a new directory.");
             }
         }
-        List<PlacedFile> files = BackupDirectory.members(location.place());
-        if (!files.isEmpty()) {
+        if (!BackupDirectory.members(location.place()).isEmpty()) {
             try {
-                return BackupRestore.verify(files.get(files.size() - 1), this);
+                return BackupRestore.verify(RestorePoint.at(location, null), this);
             } catch (DamagedBackupException e) {
                 throw BackupErrors.damaged(
-                        e, "To start from an earlier backup, move the newest file out of " + location + ".");
+                        e,
+                        e.isOfLog()
+                                ? "To start without the later commits, move this file and the later ones of the log out of "
+                                        + location + "."
+                                : "To start from an earlier backup, move the newest file out of " + location + ".");
             }
         }
         if (!BackupDirectory.isUnused(location.place())) {

@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.flotilladb.engine.internal.admin.AdminNames;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
@@ -27,10 +26,20 @@ import org.h2.tools.SimpleResultSet;
 public final class ScheduleFunctions {
     private static final int MAX_KEEP = 10_000;
 
+    /** Leaders list the changed keys for a minute after a read. With longer pauses, each read would scan the database. */
+    private static final int MAX_LOG_SECONDS = 30;
+
     private ScheduleFunctions() {}
 
     /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1h', 24)}. The same call again changes nothing. */
     public static String schedule(Connection connection, String directory, String interval, Integer keep)
+            throws SQLException {
+        return schedule(connection, directory, interval, keep, null);
+    }
+
+    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1d', 7, '10s')} also stores the changes. */
+    public static String schedule(
+            Connection connection, String directory, String interval, Integer keep, String logInterval)
             throws SQLException {
         FlotillaDatabase database = administered(connection);
         BackupPlace place = BackupPaths.place(directory);
@@ -39,10 +48,19 @@ public final class ScheduleFunctions {
             throw SqlErrorConverter.invalid(
                     "The number of backups to keep must be from 1 to " + MAX_KEEP + ", it is " + keep + ".");
         }
+        long logSeconds = logInterval == null ? 0 : ScheduleInterval.seconds(logInterval);
+        if (logSeconds > MAX_LOG_SECONDS) {
+            throw SqlErrorConverter.invalid("The interval of the changes must be from 1s to " + MAX_LOG_SECONDS
+                    + "s, it is " + logInterval + ".");
+        }
         BackupSchedule schedule =
-                new BackupSchedule(place.toString(), intervalSeconds, keep, System.currentTimeMillis());
+                new BackupSchedule(place.toString(), intervalSeconds, keep, System.currentTimeMillis(), logSeconds);
         BackupErrors.converted(place, () -> {
             AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
+            if (schedule.hasLog()) {
+                // Throws until the upgrade of the cluster has ended.
+                database.keySpace().history().now();
+            }
             return null;
         });
         store(database, schedule::after);
@@ -86,9 +104,10 @@ public final class ScheduleFunctions {
     private static void store(FlotillaDatabase database, UnaryOperator<BackupSchedule> change) throws SQLException {
         byte[] key = CatalogKeys.backupSchedule(database.id());
         BackupErrors.converted(null, () -> {
-            database.transactions().run(transaction -> {
+            long endedLogs = database.transactions().run(transaction -> {
                 byte[] before = transaction.get(key);
-                BackupSchedule wanted = change.apply(BackupSchedule.of(before));
+                BackupSchedule former = BackupSchedule.of(before);
+                BackupSchedule wanted = change.apply(former);
                 byte[] schedule = wanted == null ? null : wanted.toBytes();
                 if (!Arrays.equals(before, schedule)) {
                     // A new schedule begins with a backup, which shows whether it works.
@@ -99,8 +118,15 @@ public final class ScheduleFunctions {
                         transaction.put(key, schedule);
                     }
                 }
-                return 0;
+                if (former == null || !former.hasLog() || (wanted != null && wanted.continuesLogOf(former))) {
+                    return 0;
+                }
+                transaction.delete(CatalogKeys.backupLogState(database.id()));
+                return 1;
             });
+            if (endedLogs > 0) {
+                database.keySpace().releaseHolds(CatalogKeys.backupLogState(database.id()));
+            }
             // Also without a change: an earlier call may have failed after its commit.
             database.keySpace().raiseCatalogEpoch();
             return null;
@@ -118,6 +144,7 @@ public final class ScheduleFunctions {
         result.addColumn("STATE", Types.VARCHAR, 10, 0);
         result.addColumn("AGE_SECONDS", Types.BIGINT, 19, 0);
         result.addColumn("MESSAGE", Types.VARCHAR, 5000, 0);
+        result.addColumn("UNSAVED_SECONDS", Types.BIGINT, 19, 0);
         if (FlotillaFunctions.wantsColumnsOnly(connection)) {
             return result;
         }
@@ -135,29 +162,14 @@ public final class ScheduleFunctions {
         });
     }
 
-    /** @param ageMs since the last backup, or since the start of a schedule without one */
-    public record ScheduleAge(long ageMs, boolean hasFailed) {}
-
-    /** Empty without a schedule. */
-    public static Optional<ScheduleAge> age(KeyTransaction reader, long database) {
-        return Optional.ofNullable(BackupSchedule.of(reader.get(CatalogKeys.backupSchedule(database))))
-                .map(schedule -> {
-                    ScheduleState state = ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
-                    long sinceMs = state.backupMs() != 0 ? state.backupMs() : schedule.sinceMs();
-                    return new ScheduleAge(Math.max(0, System.currentTimeMillis() - sinceMs), state.hasFailed());
-                });
-    }
-
     private static void addRow(SimpleResultSet result, KeyTransaction reader, long database, String name) {
-        BackupSchedule schedule = BackupSchedule.of(reader.get(CatalogKeys.backupSchedule(database)));
-        if (schedule != null) {
-            ScheduleState state = ScheduleState.of(reader.get(CatalogKeys.backupScheduleState(database)));
-            result.addRow(
-                    name,
-                    schedule.describe(),
-                    state.hasFailed() ? "FAILED" : state.backupMs() == 0 ? "NONE" : "DONE",
-                    state.backupMs() == 0 ? null : Math.max(0, System.currentTimeMillis() - state.backupMs()) / 1000,
-                    state.message());
-        }
+        ScheduleStatus.of(reader, database)
+                .ifPresent(status -> result.addRow(
+                        name,
+                        status.schedule(),
+                        status.hasFailed() ? "FAILED" : status.hasBackup() ? "DONE" : "NONE",
+                        status.hasBackup() ? status.ageMs() / 1000 : null,
+                        status.message(),
+                        status.hasBackup() ? status.unsavedMs() / 1000 : null));
     }
 }

@@ -17,6 +17,7 @@ import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.api.ErrorCode;
@@ -42,6 +43,9 @@ final class ScheduledDatabase {
     private volatile boolean isFailing;
     private long checkedMs;
 
+    /** Null while the schedule has none. */
+    private volatile ChangeLog log;
+
     ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
         this.host = host;
         this.source = source;
@@ -54,7 +58,31 @@ final class ScheduledDatabase {
     }
 
     boolean isFailing() {
-        return isFailing;
+        ChangeLog running = log;
+        return isFailing || (running != null && running.isFailing());
+    }
+
+    /** Starts or ends the thread of the log. */
+    synchronized void runLog(boolean isWanted) {
+        if (isWanted && !closed && log == null) {
+            log = new ChangeLog(source, host, nowMs);
+            log.start();
+        } else if (!isWanted && log != null) {
+            log.close();
+            log = null;
+        }
+    }
+
+    void storeChanges() {
+        ChangeLog running = log;
+        if (running != null) {
+            running.follow();
+        }
+    }
+
+    /** A log begins at a full backup. */
+    private boolean lacksLog(BackupSchedule schedule) {
+        return schedule.hasLog() && source.transactions().read(reader -> LogState.find(reader, source.id())) == null;
     }
 
     /** Takes a backup or checks the place, if either is due. */
@@ -62,7 +90,7 @@ final class ScheduledDatabase {
         ScheduleState state = source.transactions().read(this::state);
         isFailing = state.hasFailed();
         long checkEveryMs = BackupPaths.isBucket(schedule.directory()) ? CHECK_BUCKET_MS : CHECK_DIRECTORY_MS;
-        if (state.isDue(schedule, nowMs.getAsLong())) {
+        if (state.isDue(schedule, nowMs.getAsLong()) || (state.failedMs() == 0 && lacksLog(schedule))) {
             backUp(schedule, state);
         } else if (state.failedMs() == 0 && Math.abs(nowMs.getAsLong() - checkedMs) >= checkEveryMs) {
             recordCheck(state, checkPlace(schedule, state));
@@ -153,8 +181,18 @@ final class ScheduledDatabase {
 
     private void run(BackupSchedule schedule, ScheduleState before, LeasedJob job) {
         ScheduleState after = before.begun(job.id());
+        LogState newLog = null;
         try {
-            after = after.succeeded(write(schedule, before, job));
+            if (lacksLog(schedule)) {
+                KeyHistory history = host.keySpace().history();
+                history.hold(CatalogKeys.backupLogState(source.id()), history.now());
+            }
+            BackupInfo backup = write(schedule, before, job);
+            after = after.succeeded(backup);
+            newLog = schedule.hasLog()
+                    ? LogState.beginningAt(
+                            backup, source.ownership(false).identity().id())
+                    : null;
             tidy(schedule, false);
             after = after.checked(host.checkAtOtherNodes(source.id(), after.backupMs()));
         } catch (SQLException | RuntimeException e) {
@@ -165,7 +203,7 @@ final class ScheduledDatabase {
             after = after.failed(nowMs.getAsLong(), e instanceof SQLException ? e.getMessage() : e.toString());
         }
         report(after);
-        end(job, after);
+        end(job, after, newLog);
     }
 
     /** @param job null if the key space is frozen */
@@ -174,7 +212,7 @@ final class ScheduledDatabase {
                         schedule.directory(), () -> requirePlace(schedule, state, job == null))
                 .place();
         BackupInfo info = new BackupJob(source, 0, (phase, doneKeys, totalKeys, doneBytes) -> {})
-                .runScheduled(job, place, nowMs.getAsLong(), DatabaseBackups.DEFAULT_THREADS);
+                .runScheduled(job, place, nowMs, DatabaseBackups.DEFAULT_THREADS);
         LOG.info("Wrote {}: {}", info.file(), info.summary());
         return info;
     }
@@ -186,8 +224,13 @@ final class ScheduledDatabase {
             if (!survey.hasOwnerFile() && survey.newest() != null) {
                 survey.handTo(survey.owner());
             }
-            new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs())
-                    .deleteOld(survey.place());
+            BackupRetention retention =
+                    new BackupRetention(schedule.keep(), schedule.intervalSeconds(), schedule.sinceMs());
+            retention.deleteOld(survey.place());
+            // A process that ends has no time for thousands of files.
+            if (!isFrozen) {
+                retention.deleteOldLog(survey.place());
+            }
             return null;
         });
     }
@@ -219,12 +262,19 @@ final class ScheduledDatabase {
         return Optional.empty();
     }
 
-    /** The state and the job change together. Otherwise another process could see an ended job whose backup is still due. */
-    private void end(LeasedJob job, ScheduleState after) {
+    /**
+     * The state and the job change together. Otherwise another process could see an ended job whose backup is still due.
+     *
+     * @param newLog begins unless one runs; may be null
+     */
+    private void end(LeasedJob job, ScheduleState after, LogState newLog) {
         source.transactions().run(transaction -> {
             transaction.makesRoom();
             if (state(transaction).job() == job.id()) {
                 transaction.put(stateKey, after.toBytes());
+                if (newLog != null && LogState.find(transaction, source.id()) == null) {
+                    newLog.store(transaction, source.id());
+                }
             }
             try {
                 if (after.failedMs() == 0) {
@@ -245,6 +295,7 @@ final class ScheduledDatabase {
     /** Ends a running backup. */
     void close() {
         closed = true;
+        runLog(false);
         source.jobs().close();
     }
 }

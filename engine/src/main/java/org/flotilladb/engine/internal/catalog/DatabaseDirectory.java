@@ -108,7 +108,7 @@ public final class DatabaseDirectory {
         for (long table : transactions.read(reader -> tables(reader, database))) {
             keySpace.raiseFence(CatalogKeys.tablePrefix(database, table), FENCE_WAIT_MS);
         }
-        keySpace.releaseHolds(CatalogKeys.subscriptions(database));
+        keySpace.releaseHolds(CatalogKeys.leases(database));
         transactions.run(transaction -> {
             if (StoredNumber.of(transaction.get(record)) == database) {
                 transaction.makesRoom();

@@ -93,6 +93,10 @@ public final class Moments {
         return Math.min(nowTs, KeyHistory.lastOf(Math.max(0, timeMs)));
     }
 
+    public static boolean isPosition(String text) {
+        return POSITION.matcher(text).matches();
+    }
+
     /** Returns a text that names the same moment later, too. */
     public static String fixed(String moment, long nowMs) throws SQLException {
         return AGE.matcher(plain(moment)).matches()

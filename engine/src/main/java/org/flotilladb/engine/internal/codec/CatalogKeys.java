@@ -172,6 +172,11 @@ public final class CatalogKeys {
         return meta(database, 'b').add('e').toBytes();
     }
 
+    /** The key that says how far the log of the backups has come, and the name of its hold. It is among the leases, too. */
+    public static byte[] backupLogState(long database) {
+        return meta(database, 'b').add('l').toBytes();
+    }
+
     /** The key of a statement that runs at intervals. The empty name gives the common prefix. */
     public static byte[] schedule(long database, String name) {
         return meta(database, 'q').addAll(name.getBytes(StandardCharsets.UTF_8)).toBytes();

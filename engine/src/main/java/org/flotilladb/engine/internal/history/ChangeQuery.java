@@ -19,6 +19,7 @@ import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.Subscription;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.mirror.KnownCatalog;
@@ -114,7 +115,8 @@ public final class ChangeQuery {
 
     private void run(@Nullable String from, @Nullable String to) throws SQLException {
         long upToTs = to == null ? moments.nowTs() : PastFunctions.timestamp(moments, to, session);
-        long afterTs = from == null ? upToTs : PastFunctions.timestamp(moments, from, session);
+        long fromTs = from == null ? Subscription.UNKNOWN_TS : PastFunctions.timestamp(moments, from, session);
+        long afterTs = fromTs == Subscription.UNKNOWN_TS ? upToTs : fromTs;
         if (afterTs > upToTs) {
             throw SqlErrorConverter.invalid("The changes begin at " + from + ", which is after their end " + to + ".");
         }
@@ -134,7 +136,7 @@ public final class ChangeQuery {
             if (!definitions.isEmpty()) {
                 add(before, afterTs, upToTs, Set.of(), 0);
             }
-            if (from == null) {
+            if (fromTs == Subscription.UNKNOWN_TS) {
                 before.forEach(table -> result.add(row(upToTs, 0, table, RESET, NONE, NONE, NONE)));
             }
         }

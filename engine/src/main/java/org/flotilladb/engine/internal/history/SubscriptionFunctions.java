@@ -6,11 +6,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.internal.backup.DatabaseIdentity;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.job.Subscription;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.value.Value;
@@ -23,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class SubscriptionFunctions {
     private static final int MAX_SUBSCRIPTIONS = 100;
     private static final int MAX_TEXT_CHARS = 2000;
+
+    /** Each claim writes them. */
+    private static final int MAX_NAMES_CHARS = 20_000;
+
     private static final Pattern NAME = Pattern.compile("\\P{Cntrl}{1,200}");
 
     private SubscriptionFunctions() {}
@@ -42,9 +48,12 @@ public final class SubscriptionFunctions {
     public static String subscribe(Connection connection, String name, Value... tables) throws SQLException {
         return called(connection, name, (session, database) -> {
             TableSelection selection = new TableSelection(session, tables);
-            String names = shortened(selection.describe());
+            String names = selection.describe();
+            if (names.length() > MAX_NAMES_CHARS) {
+                throw SqlErrorConverter.invalid("The names of the tables of a subscription have more than "
+                        + MAX_NAMES_CHARS + " characters: name none to get all tables, or use several subscriptions.");
+            }
             Moments moments = database.moments();
-            long nowTs = PastFunctions.settled(database, moments.nowTs());
             byte[] key = CatalogKeys.subscription(database.id(), name);
             long positionTs = database.transactions().run(transaction -> {
                 Subscription known = Subscription.of(transaction.get(key));
@@ -65,9 +74,13 @@ public final class SubscriptionFunctions {
                             "The database has " + MAX_SUBSCRIPTIONS + " subscriptions: look at FLOTILLA.SUBSCRIPTIONS,"
                                     + " and remove one with CALL FLOTILLA_UNSUBSCRIBE(name).");
                 }
-                database.keySpace().history().hold(key, nowTs);
-                new Subscription(name, names, nowTs, "", 0, "").store(transaction, database.id());
-                return nowTs;
+                // The original may have had this subscription, with changes that no consumer has handled.
+                long firstTs = DatabaseIdentity.isRestored(transaction, database.id())
+                        ? Subscription.UNKNOWN_TS
+                        : PastFunctions.settled(database, moments.nowTs());
+                hold(database, name, firstTs);
+                new Subscription(name, names, firstTs, "", 0, "").store(transaction, database.id());
+                return firstTs;
             });
             return moments.position(positionTs);
         });
@@ -124,7 +137,7 @@ public final class SubscriptionFunctions {
             }
             // A failing consumer does not move, and must not renew a hold that has ended.
             if (error == null) {
-                database.keySpace().history().hold(CatalogKeys.subscription(database.id(), name), positionTs);
+                hold(database, name, positionTs);
             }
             return Optional.of(moments.position(positionTs));
         });
@@ -144,6 +157,12 @@ public final class SubscriptionFunctions {
                     }
                     return 0;
                 }));
+    }
+
+    private static void hold(FlotillaDatabase database, String name, long positionTs) {
+        if (positionTs != Subscription.UNKNOWN_TS) {
+            database.keySpace().history().hold(CatalogKeys.subscription(database.id(), name), positionTs);
+        }
     }
 
     private static Subscription find(KeyTransaction reader, long database, String name) {

@@ -13,7 +13,7 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 /**
  * How far the consumers of a name have handled the changes, and which of them has the turn, as the key space stores it. Immutable.
  *
- * @param tables for people
+ * @param tables their names in a fixed order; empty for all
  * @param consumer empty if there is none
  * @param claimedTs when that consumer has last renewed its claim
  * @param error its last one; empty after a success
@@ -21,13 +21,20 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 public record Subscription(String name, String tables, long positionTs, String consumer, long claimedTs, String error) {
     private static final int FORMAT = 1;
 
+    /** The position of a consumer that may have missed anything. The changes after it begin with a RESET. */
+    public static final long UNKNOWN_TS = 1;
+
     /** Timestamps measure the claim, so that no process needs to watch it. Two consumers at once only repeat changes. */
     public boolean isClaimed(long nowTs) {
         return !consumer.isEmpty() && KeyHistory.timeMs(nowTs - claimedTs) < JobRegistry.LEASE_NS / 1_000_000;
     }
 
     public long lagMs(long nowTs) {
-        return Math.max(0, KeyHistory.timeMs(nowTs - positionTs));
+        return positionTs == UNKNOWN_TS ? 0 : Math.max(0, KeyHistory.timeMs(nowTs - positionTs));
+    }
+
+    public boolean isLost(long oldestTs) {
+        return positionTs != UNKNOWN_TS && positionTs < oldestTs;
     }
 
     /** Also on a full disk, where the subscription holds the history. */

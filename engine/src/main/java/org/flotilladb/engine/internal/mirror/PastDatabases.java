@@ -68,7 +68,7 @@ public final class PastDatabases {
             return state.database;
         }
 
-        /** The account in the past for a present administrator, who may have had none. */
+        /** The account in the past for a present administrator, whose own may be newer. */
         public SessionUser accountFor(String name) {
             String account = state.users.admitsAdministrator(name, null) ? name : state.users.anyAdministrator();
             return new SessionUser(name, account, state.users.drops(account), "");
@@ -104,9 +104,8 @@ public final class PastDatabases {
         KeySpace view = present.keySpace().history().at(timestamp);
         boolean isOpen = false;
         try {
-            CatalogUsers users = new AutonomousTransactions(view)
-                    .read(reader -> CatalogUsers.read(reader, present.name(), CatalogUsers.NONE));
-            if (users.database() != present.id() || users.anyAdministrator() == null) {
+            CatalogUsers users = usersIn(view);
+            if (users == null) {
                 throw notCreated(timestamp);
             }
             PastState state = new PastState(present.openPast(view, timestamp), users);
@@ -119,6 +118,13 @@ public final class PastDatabases {
         }
     }
 
+    /** Null if the database did not exist yet. */
+    private CatalogUsers usersIn(KeySpace view) {
+        CatalogUsers users = new AutonomousTransactions(view)
+                .read(reader -> CatalogUsers.read(reader, present.name(), CatalogUsers.NONE));
+        return users.database() == present.id() && users.anyAdministrator() != null ? users : null;
+    }
+
     /** Searches the creation of the database, which is the oldest readable moment. */
     private KeySpaceException notCreated(long timestamp) {
         KeyHistory history = present.keySpace().history();
@@ -127,9 +133,7 @@ public final class PastDatabases {
         while (existingMs - missingMs > 1) {
             long middleMs = missingMs + (existingMs - missingMs) / 2;
             try (KeySpace view = history.at(KeyHistory.lastOf(middleMs))) {
-                CatalogUsers users = new AutonomousTransactions(view)
-                        .read(reader -> CatalogUsers.read(reader, present.name(), CatalogUsers.NONE));
-                boolean exists = users.database() == present.id() && users.anyAdministrator() != null;
+                boolean exists = usersIn(view) != null;
                 missingMs = exists ? missingMs : middleMs;
                 existingMs = exists ? middleMs : existingMs;
             }

@@ -22,6 +22,10 @@ public record BackupChain(List<BackupFile> files) {
     /** Finds the files, and checks their headers and trailers. */
     public static BackupChain endingWith(PlacedFile path) throws IOException {
         BackupFile file = BackupFile.read(path);
+        if (file.header().isOfLog()) {
+            throw BackupDirectory.refused(
+                    path + " has only changes: name the directory of the backups, and a time with --at.");
+        }
         List<BackupFile> files = new ArrayList<>(List.of(file));
         while (file.header().isIncremental()) {
             if (files.size() == MAX_FILES) {

@@ -15,7 +15,7 @@ import org.flotilladb.engine.backup.BackupInfo;
 import org.flotilladb.engine.internal.backup.place.PlacedFile;
 
 /**
- * The header and the trailer of a backup's file. Its blocks are between them. Immutable.
+ * The header and the trailer of a backup, or of a file of the log. Its blocks are between them. Immutable.
  *
  * @param blocksOffset the position of the first block
  */
@@ -33,12 +33,23 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
      * @param id random. It is a part of the checksums of blocks and trailer, so parts of different files do not fit together
      * @param parentName the file of the backup before an incremental one, in the same directory; empty for a full backup
      * @param seal null unless the file is encrypted
+     * @param timestamp of the state in a backup, or of the end of a file of the log; 0 in the formats that have none
+     * @param afterTs where a file of the log begins; 0 for a backup
      */
     public record Header(
-            long id, String database, long timeMs, String parentName, long parentId, Lineage lineage, Seal seal) {
+            long id,
+            String database,
+            long timeMs,
+            String parentName,
+            long parentId,
+            Lineage lineage,
+            Seal seal,
+            long timestamp,
+            long afterTs) {
 
         /** @param parent {@link BackupChain#EMPTY} for a full backup */
-        public static Header after(BackupChain parent, String database, long timeMs, Lineage lineage, Seal seal) {
+        public static Header after(
+                BackupChain parent, String database, long timeMs, long timestamp, Lineage lineage, Seal seal) {
             return new Header(
                     ThreadLocalRandom.current().nextLong(),
                     database,
@@ -46,7 +57,18 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
                     parent.isEmpty() ? "" : parent.newest().path().name(),
                     parent.isEmpty() ? 0 : parent.newest().header().id(),
                     lineage,
-                    seal);
+                    seal,
+                    timestamp,
+                    0);
+        }
+
+        public static Header ofLog(LogFile file, String database, Lineage lineage, Seal seal) {
+            long id = ThreadLocalRandom.current().nextLong();
+            return new Header(id, database, file.timeMs(), "", 0, lineage, seal, file.upToTs(), file.afterTs());
+        }
+
+        boolean isOfLog() {
+            return afterTs != 0;
         }
 
         public boolean isIncremental() {
@@ -68,6 +90,10 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
             }
             if (seal != null) {
                 seal.writeTo(out);
+            }
+            if (timestamp != 0) {
+                out.writeLong(timestamp);
+                out.writeLong(afterTs);
             }
             ByteBuffer all = ByteBuffer.allocate(PREFIX_BYTES + fields.size() + Integer.BYTES);
             all.put(MAGIC)
@@ -131,8 +157,8 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
         if (format < PLAIN_FORMAT || format > LINEAGE_FORMAT) {
             throw new DamagedBackupException(path, "has format " + format + " and needs a newer version of Flotilla");
         }
-        DataInputStream in =
-                new DataInputStream(new ByteArrayInputStream(bytes, PREFIX_BYTES, bytes.length - PREFIX_BYTES));
+        DataInputStream in = new DataInputStream(
+                new ByteArrayInputStream(bytes, PREFIX_BYTES, bytes.length - PREFIX_BYTES - Integer.BYTES));
         return new Header(
                 in.readLong(),
                 in.readUTF(),
@@ -140,7 +166,9 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
                 in.readUTF(),
                 in.readLong(),
                 format == LINEAGE_FORMAT ? Lineage.read(in) : Lineage.UNKNOWN,
-                format == ENCRYPTED_FORMAT || (format == LINEAGE_FORMAT && in.readBoolean()) ? Seal.read(in) : null);
+                format == ENCRYPTED_FORMAT || (format == LINEAGE_FORMAT && in.readBoolean()) ? Seal.read(in) : null,
+                in.available() > 0 ? in.readLong() : 0,
+                in.available() > 0 ? in.readLong() : 0);
     }
 
     /** Whether a file begins like a backup. This is also true for an empty file. */
@@ -188,6 +216,7 @@ public record BackupFile(PlacedFile path, Header header, Trailer trailer, long b
                 header.database(),
                 header.lineage().describe(),
                 Instant.ofEpochMilli(header.timeMs()),
+                header.timestamp(),
                 header.isIncremental(),
                 header.seal() != null,
                 trailer.keys(),

@@ -15,9 +15,7 @@ import org.flotilladb.engine.internal.backup.place.PlacedFile;
 public record BackupRetention(int keep, long intervalSeconds, long sinceMs) {
 
     public void deleteOld(BackupPlace place) throws IOException {
-        List<PlacedFile> all = BackupDirectory.members(place).stream()
-                .filter(member -> BackupDirectory.timeSeconds(member) >= sinceMs / 1000)
-                .toList();
+        List<PlacedFile> all = ofSchedule(place);
         Set<PlacedFile> steps = newestSteps(all);
         int firstKept = Math.max(0, all.size() - keep);
         while (firstKept > 0 && !BackupDirectory.isFull(all.get(firstKept))) {
@@ -29,6 +27,25 @@ public record BackupRetention(int keep, long intervalSeconds, long sinceMs) {
                 place.delete(all.get(i).name());
             }
         }
+    }
+
+    /** Deletes the files of the log that precede the oldest backup. */
+    public void deleteOldLog(BackupPlace place) throws IOException {
+        StoredLog log = new StoredLog(place);
+        for (PlacedFile oldest : log.isEmpty() ? List.<PlacedFile>of() : ofSchedule(place)) {
+            try {
+                log.deleteBefore(BackupFile.read(oldest).header(), sinceMs);
+                return;
+            } catch (DamagedBackupException e) {
+                // No log is of use without its backup.
+            }
+        }
+    }
+
+    private List<PlacedFile> ofSchedule(BackupPlace place) throws IOException {
+        return BackupDirectory.members(place).stream()
+                .filter(member -> BackupDirectory.timeSeconds(member) >= sinceMs / 1000)
+                .toList();
     }
 
     private Set<PlacedFile> newestSteps(List<PlacedFile> all) {

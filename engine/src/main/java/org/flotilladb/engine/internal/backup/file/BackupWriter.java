@@ -14,27 +14,17 @@ public final class BackupWriter implements Closeable {
     /** The parent may have a dropped table of any size, and the caller must remain responsive. */
     private static final int DELETIONS_IN_A_CALL = 4096;
 
-    private final BackupFile.Header header;
-    private final OutputStream out;
-    private final BlockWriter blocks;
-    /** Null without encryption. */
-    private final BlockCipher cipher;
-
+    private final EntryWriter entries;
     private final ChainReader parent;
     private final ContentChecksum content = new ContentChecksum();
     private boolean hasStarted;
     private boolean parentHasKey;
-    private byte[] lastKey = {};
-    private long entries;
 
     /** @param parent the chain that the header names */
     public BackupWriter(
             OutputStream out, BackupFile.Header header, BackupChain parent, Passphrase passphrase, Executor compressors)
             throws IOException {
-        this.header = header;
-        this.cipher = passphrase.cipher(header);
-        this.out = out;
-        this.blocks = new BlockWriter(out, header.id(), cipher, compressors);
+        this.entries = new EntryWriter(out, header, passphrase, compressors);
         this.parent = new ChainReader(parent, passphrase);
     }
 
@@ -47,7 +37,7 @@ public final class BackupWriter implements Closeable {
         }
         boolean existed = parentHasKey && Arrays.equals(parent.key(), key);
         if (!existed || !Arrays.equals(parent.value(), value)) {
-            write(key, value);
+            entries.write(key, value, 0, false);
         }
         if (existed) {
             parentHasKey = parent.next();
@@ -61,9 +51,7 @@ public final class BackupWriter implements Closeable {
         if (!deleteBelow(null)) {
             return false;
         }
-        long blockCount = blocks.finish();
-        int checksum = cipher == null ? content.value() : cipher.hide(content.value());
-        out.write(new BackupFile.Trailer(content.keys(), entries, blockCount, checksum).toBytes(header.id()));
+        entries.finish(content);
         return true;
     }
 
@@ -71,34 +59,16 @@ public final class BackupWriter implements Closeable {
     private boolean deleteBelow(byte[] end) throws IOException {
         if (!hasStarted) {
             hasStarted = true;
-            out.write(header.toBytes());
             parentHasKey = parent.next();
         }
         for (int count = 0; parentHasKey && (end == null || Arrays.compareUnsigned(parent.key(), end) < 0); count++) {
             if (count == DELETIONS_IN_A_CALL) {
                 return false;
             }
-            write(parent.key(), null);
+            entries.write(parent.key(), null, 0, false);
             parentHasKey = parent.next();
         }
         return true;
-    }
-
-    /** @param value null for a deletion */
-    private void write(byte[] key, byte[] value) throws IOException {
-        if (Arrays.compareUnsigned(lastKey, key) >= 0) {
-            throw new IllegalStateException("key " + entries + " of a backup is not above its predecessor");
-        }
-        int sharedBytes = Arrays.mismatch(lastKey, key);
-        blocks.writeNumber(sharedBytes);
-        blocks.writeNumber(key.length - sharedBytes);
-        blocks.writeNumber(value == null ? 0 : value.length + 1);
-        blocks.write(key, sharedBytes);
-        if (value != null) {
-            blocks.write(value, 0);
-        }
-        lastKey = key;
-        entries++;
     }
 
     /** The number of added keys. */

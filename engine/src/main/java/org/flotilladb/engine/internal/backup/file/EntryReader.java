@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.backup.file;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -13,14 +14,19 @@ final class EntryReader implements Closeable {
     private static final int MAX_ENTRY_BYTES = 1 << 27;
 
     private final BlockReader in;
+    private final boolean isOfLog;
     private final int age;
     private byte[] key = {};
     private boolean isDeletion;
     private int unreadBytes;
 
+    /** Negative for a dropped range; 0 in a backup. */
+    private long signedTs;
+
     /** @param age the number of newer files in the merge */
     EntryReader(BackupFile file, BlockCipher cipher, int age) throws IOException {
         this.in = new BlockReader(file, cipher);
+        this.isOfLog = file.header().isOfLog();
         this.age = age;
     }
 
@@ -38,6 +44,11 @@ final class EntryReader implements Closeable {
         }
         key = Arrays.copyOf(key, sharedBytes + ownBytes);
         in.read(key, sharedBytes, ownBytes);
+        if (isOfLog) {
+            byte[] timestamp = new byte[Long.BYTES];
+            in.read(timestamp, 0, Long.BYTES);
+            signedTs = ByteBuffer.wrap(timestamp).getLong();
+        }
         isDeletion = valueCode == 0;
         unreadBytes = isDeletion ? 0 : valueCode - 1;
         return true;
@@ -49,6 +60,14 @@ final class EntryReader implements Closeable {
 
     boolean isDeletion() {
         return isDeletion;
+    }
+
+    long commitTs() {
+        return Math.abs(signedTs);
+    }
+
+    boolean dropsRange() {
+        return signedTs < 0;
     }
 
     /** Called once for an entry at most. */

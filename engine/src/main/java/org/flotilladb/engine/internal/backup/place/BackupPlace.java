@@ -24,6 +24,12 @@ public interface BackupPlace {
         return contains(other) && other.contains(this);
     }
 
+    /** A folder in this place, which need not exist. */
+    BackupPlace below(String name);
+
+    /** Removes a folder that has no complete file, and no writer. A bucket has no such folders. */
+    default void deleteIfEmpty(String folder) throws IOException {}
+
     /** The names of files and of subdirectories, in any order. Empty only if the place certainly has none, or is a missing directory. */
     List<String> list() throws IOException;
 

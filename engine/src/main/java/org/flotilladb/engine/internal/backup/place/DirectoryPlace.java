@@ -38,6 +38,22 @@ public record DirectoryPlace(Path directory) implements BackupPlace {
                 && withoutLinks(local.directory).startsWith(withoutLinks(directory));
     }
 
+    @Override
+    public DirectoryPlace below(String name) {
+        return new DirectoryPlace(directory.resolve(name));
+    }
+
+    @Override
+    public void deleteIfEmpty(String folder) throws IOException {
+        List<String> names = below(folder).list();
+        if (names.stream().allMatch(TEMPORARY.asMatchPredicate())) {
+            for (String name : names) {
+                below(folder).delete(name);
+            }
+            delete(folder);
+        }
+    }
+
     private static Path withoutLinks(Path path) throws IOException {
         Path parent = path.getParent();
         if (Files.exists(path)) {

@@ -68,6 +68,11 @@ public final class BucketPlace implements BackupPlace {
     }
 
     @Override
+    public BackupPlace below(String name) {
+        return new BucketPlace(client, prefix + name + "/");
+    }
+
+    @Override
     public List<String> list() throws IOException {
         Set<String> names = new LinkedHashSet<>();
         Map<String, String> query = new HashMap<>(Map.of("list-type", "2", "delimiter", "/", "prefix", prefix));

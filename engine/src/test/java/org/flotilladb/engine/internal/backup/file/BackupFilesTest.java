@@ -74,7 +74,7 @@ class BackupFilesTest {
     }
 
     private BackupFile.Header header(BackupChain parent, Seal seal) {
-        return BackupFile.Header.after(parent, "main", timeMs, new Lineage(7, 1, "", 0), seal);
+        return BackupFile.Header.after(parent, "main", timeMs, 0, new Lineage(7, 1, "", 0), seal);
     }
 
     private BackupLocation place() {

@@ -1,0 +1,12 @@
+package org.flotilladb.engine.backup;
+
+import java.time.Instant;
+
+/**
+ * The time after a backup whose states its log can restore.
+ *
+ * @param until the time of the backup if no file follows it
+ * @param gapUntil the time of the next backup if the log does not reach it; otherwise null
+ * @param problem names a missing file; otherwise empty
+ */
+public record LogCoverage(int files, Instant until, Instant gapUntil, String problem) {}

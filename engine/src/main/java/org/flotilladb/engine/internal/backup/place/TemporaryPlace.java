@@ -1,0 +1,124 @@
+package org.flotilladb.engine.internal.backup.place;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.flotilladb.base.TemporaryFile;
+import org.flotilladb.base.TemporarySpace;
+
+/** Files that a restore needs for a while, and that a killed process does not leave behind. A name is any text. Thread-safe. */
+public final class TemporaryPlace implements BackupPlace, AutoCloseable {
+    private final Map<String, TemporaryFile> files = new ConcurrentHashMap<>();
+
+    @Override
+    public String locate(String name) {
+        return name;
+    }
+
+    @Override
+    public boolean contains(BackupPlace other) {
+        return equals(other);
+    }
+
+    @Override
+    public BackupPlace below(String name) {
+        throw new UnsupportedOperationException("temporary files have no folders");
+    }
+
+    @Override
+    public List<String> list() {
+        return List.copyOf(files.keySet());
+    }
+
+    private TemporaryFile file(String name) throws NoSuchFileException {
+        TemporaryFile file = files.get(name);
+        if (file == null) {
+            throw new NoSuchFileException(name);
+        }
+        return file;
+    }
+
+    @Override
+    public long sizeBytes(String name) throws IOException {
+        return file(name).sizeBytes();
+    }
+
+    @Override
+    public InputStream read(String name, long offset, long lengthBytes) throws IOException {
+        TemporaryFile file = file(name);
+        return new InputStream() {
+            private long position = offset;
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] bytes, int from, int length) throws IOException {
+                int count = file.read(position, bytes, from, length);
+                position += Math.max(0, count);
+                return count;
+            }
+        };
+    }
+
+    @Override
+    public NewFile create(String name) throws IOException {
+        TemporaryFile file = new TemporaryFile(".changes", TemporarySpace.unlimited());
+        return new NewFile() {
+            @Override
+            public OutputStream content() {
+                return new OutputStream() {
+                    @Override
+                    public void write(int value) throws IOException {
+                        write(new byte[] {(byte) value}, 0, 1);
+                    }
+
+                    @Override
+                    public void write(byte[] bytes, int from, int length) throws IOException {
+                        try {
+                            file.append(bytes, from, length);
+                        } catch (IOException e) {
+                            throw new IOException("the log needs room in java.io.tmpdir: " + e.getMessage(), e);
+                        }
+                    }
+                };
+            }
+
+            @Override
+            public void discardOthers(Predicate<String> names) {}
+
+            @Override
+            public void publish() {
+                files.put(name, file);
+            }
+
+            @Override
+            public void close() {
+                if (!file.equals(files.get(name))) {
+                    file.close();
+                }
+            }
+        };
+    }
+
+    @Override
+    public void delete(String name) {
+        TemporaryFile file = files.remove(name);
+        if (file != null) {
+            file.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        list().forEach(this::delete);
+    }
+}
