@@ -41,7 +41,8 @@ public final class LargeTransactionFigure {
                 case "file" -> figure.besideH2();
                 case "batches" ->
                     figure.run(figure.fileUrl(), Checks.NONE, List.of(Step.INSERT, Step.UPDATE, Step.BATCHES));
-                case "cluster" -> figure.onThreeNodes();
+                case "cluster" ->
+                    figure.onThreeNodes(args.length > 2 ? List.of(Step.INSERT, Step.valueOf(args[2])) : STATEMENTS);
                 default -> throw new IllegalArgumentException("choose file, batches or cluster");
             }
         } finally {
@@ -56,10 +57,10 @@ public final class LargeTransactionFigure {
         return "jdbc:flotilla:file:" + directory.resolve("figure");
     }
 
-    private void onThreeNodes() throws Exception {
+    private void onThreeNodes(List<Step> steps) throws Exception {
         try (ClusterProcesses cluster =
                 ClusterProcesses.start(directory, 3, List.of(), GcLog.options(directory, HEAP))) {
-            run(cluster.url("figure"), Checks.ROLLBACK, STATEMENTS);
+            run(cluster.url("figure"), Checks.ROLLBACK, steps);
             for (long pid : cluster.pids()) {
                 System.out.println("a node's heap at most: " + GcLog.of(directory, pid));
             }

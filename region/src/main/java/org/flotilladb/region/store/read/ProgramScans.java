@@ -28,6 +28,9 @@ final class ProgramScans {
     private static final long MAX_BYTES = 16 << 20;
     private static final int PAGE_BYTES = 1 << 20;
 
+    /** A page that is not full has passed thousands of deleted rows, which the history keeps for an hour. */
+    private static final int MAX_SPARSE_PAGES = 2;
+
     private final LocalReads reader;
     private final RowProgram.Loader programs;
 
@@ -67,7 +70,11 @@ final class ProgramScans {
         int pageRows = Math.min(program.pageRows(), PAGE_ROWS);
         long bytesLeft = MAX_BYTES;
         byte[] from = start;
-        for (int pages = 0; pages < MAX_PAGES && rowsLeft > 0 && bytesLeft > 0 && from != null; pages++) {
+        int sparseLeft = MAX_SPARSE_PAGES;
+        for (int pages = 0;
+                pages < MAX_PAGES && rowsLeft > 0 && bytesLeft > 0 && sparseLeft > 0 && from != null;
+                pages++) {
+            long bytesBefore = bytesLeft;
             boolean counts = program.needsOnlyCount();
             int limit = Math.min(rowsLeft, pageRows);
             Page page =
@@ -86,6 +93,7 @@ final class ProgramScans {
                 }
             }
             rowsLeft -= Math.min(rows.size(), limit);
+            sparseLeft -= rows.size() < limit && bytesBefore - bytesLeft < PAGE_BYTES / 2 ? 1 : 0;
             from = page.resumeKey();
             byte[] wanted = from == null ? null : program.nextKey();
             if (wanted != null && Arrays.compareUnsigned(wanted, from) > 0) {
