@@ -23,10 +23,17 @@ public final class S3Server implements AutoCloseable {
     private static final long MAX_START_NS = TimeUnit.MINUTES.toNanos(3);
 
     private final Map<String, Integer> ports = new HashMap<>();
+    private final String host;
     private final Process process;
 
     /** Returns when the bucket accepts writes. The directory receives the data and {@code weed.log}. */
     public S3Server(Path directory) throws IOException {
+        this(directory, "127.0.0.1");
+    }
+
+    /** @param host an address in a network namespace of the test, for clients in further ones */
+    public S3Server(Path directory, String host) throws IOException {
+        this.host = host;
         Files.createDirectories(directory);
         // Without the action Admin, a write does not create a missing bucket.
         Files.writeString(directory.resolve("s3.json"), """
@@ -38,8 +45,8 @@ public final class S3Server implements AutoCloseable {
                 "-logtostderr",
                 "server",
                 "-dir=.",
-                "-ip=127.0.0.1",
-                "-ip.bind=127.0.0.1",
+                "-ip=" + host,
+                "-ip.bind=" + host,
                 "-master.telemetry=false",
                 "-master.peers=none",
                 "-master.volumeSizeLimitMB=1024",
@@ -87,12 +94,16 @@ public final class S3Server implements AutoCloseable {
                 "");
     }
 
+    public int port() {
+        return ports.get("s3");
+    }
+
     public String location(String prefix) {
         return "s3://" + BUCKET + "/" + prefix;
     }
 
     private String url(String service) {
-        return "http://127.0.0.1:" + ports.get(service);
+        return "http://" + host + ":" + ports.get(service);
     }
 
     private void await(String method, String url, Path log) throws IOException {

@@ -24,7 +24,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.flotilladb.Changes;
+import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.server.cli.CapturedMain;
+import org.flotilladb.server.node.NodeOptions;
+import org.flotilladb.server.node.NodeTiming;
+import org.flotilladb.server.node.ServerNode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -209,6 +213,29 @@ class LogOfChangesTest {
         awaitStatus("MESSAGE LIKE '%000002-%'");
         replaceBy(url("second") + ";RESTORE_FROM=" + backups);
         assertEquals("1,2,3,4,5", run(IDS));
+    }
+
+    @Test
+    void droppedDatabaseKeepsItsLastStateInTheLog() throws Exception {
+        backups = folder.resolve("of the cluster");
+        String address = ReservedPorts.address();
+        NodeOptions options = NodeOptions.of(folder.resolve("node"), address).withTiming(NodeTiming.FAST);
+        try (ServerNode unused = ServerNode.start(options, problem -> {}, notice -> {})) {
+            replaceBy("jdbc:flotilla://" + address + "/shop");
+            run("CREATE TABLE t (id INT); CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1d', 2, '1s')");
+            awaitStatus("STATE = 'DONE'");
+            run("INSERT INTO t VALUES 7");
+            String position = run("CALL FLOTILLA_POSITION()");
+            run("CREATE TABLE later (id INT)");
+            while (!restore("--verify", "--at", position).startsWith("0")) {
+                LockSupport.parkNanos(100_000_000);
+            }
+            replaceBy("jdbc:flotilla://" + address + "/main");
+            run("CALL FLOTILLA_DROP_DATABASE('shop'); CALL FLOTILLA_COMPACT()");
+            shop.close();
+        }
+        replaceBy(url("second") + ";RESTORE_FROM=" + backups);
+        assertEquals("7", run(IDS));
     }
 
     @Test

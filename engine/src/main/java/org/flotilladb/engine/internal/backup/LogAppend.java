@@ -2,7 +2,6 @@ package org.flotilladb.engine.internal.backup;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.sql.SQLException;
 import java.util.List;
@@ -77,11 +76,11 @@ final class LogAppend implements Closeable {
                         }
                         add(page);
                     });
-        } catch (UncheckedIOException e) {
-            if (e.getCause().getCause() instanceof SQLException cause) {
+        } catch (FailedPage e) {
+            if (e.getCause() instanceof IOException cause) {
                 throw cause;
             }
-            throw e.getCause();
+            throw (SQLException) e.getCause();
         }
         if (out == null) {
             return before.continued(before.upToTs(), before.lastName(), name.timeMs());
@@ -103,10 +102,17 @@ final class LogAppend implements Closeable {
                     out.write(keys.portable(key), isAbsent ? null : value, version.commitTs(), dropsRange);
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (SQLException e) {
-            throw new UncheckedIOException(new IOException(e));
+        } catch (IOException | SQLException e) {
+            throw new FailedPage(e);
+        }
+    }
+
+    /** Carries a checked exception out of the consumer of pages. */
+    private static final class FailedPage extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        FailedPage(Exception cause) {
+            super(cause);
         }
     }
 

@@ -18,7 +18,7 @@ import org.flotilladb.engine.keyspace.KeyHistory;
 public record RestorePoint(
         BackupChain chain, List<LogFile> log, long upToTs, long timeMs, boolean omitsChanges, String note) {
 
-    /** @param notAfter null for the newest state */
+    /** Chooses the newest state up to a time, which may be null. */
     public static RestorePoint at(BackupLocation source, Instant notAfter) throws IOException {
         List<PlacedFile> backups = BackupDirectory.select(source, notAfter);
         BackupChain chain = BackupChain.endingWith(backups.get(backups.size() - 1));
@@ -81,7 +81,7 @@ public record RestorePoint(
         return new RestorePoint(chain, files, reachedTs, reachedMs, log.hasMore(), note);
     }
 
-    /** @param position in the form of {@code FLOTILLA_POSITION()} */
+    /** Chooses the state at a result of {@code FLOTILLA_POSITION()}. */
     public static RestorePoint atPosition(BackupLocation source, String position) throws IOException {
         long wantedTs = LogFile.timestamp(position);
         String mark = position.substring(position.indexOf('-'));
