@@ -299,6 +299,9 @@ final class SimServer {
             if (read != Read.NOT_SERVED) {
                 receiver.accept(read.value() != null);
             }
+        } catch (SimCrash crash) {
+            // The request for a lease was the last message of this node. The caller runs on another one.
+            powerLost();
         } catch (StorageException e) {
             // The row is damaged, and the Store has detected it.
             world.faults().add("damaged row read");
