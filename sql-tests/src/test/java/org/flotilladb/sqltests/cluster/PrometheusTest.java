@@ -90,7 +90,7 @@ class PrometheusTest {
         try (Connection admin = DriverManager.getConnection(url);
                 Connection load = DriverManager.getConnection(url + ";SQL_AT=NODE")) {
             execute(admin, "CREATE TABLE t (id INT PRIMARY KEY, n INT) AS VALUES (1, 0)");
-            execute(admin, "CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1)");
+            execute(admin, "CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1, '10s')");
             List<String> queries = QUERY.matcher(Files.readString(PACKAGING.resolve("grafana-dashboard.json")))
                     .results()
                     .map(match -> match.group(1)
@@ -98,7 +98,7 @@ class PrometheusTest {
                             .replace("$job", "flotilla")
                             .replace("$__rate_interval", "20s"))
                     .toList();
-            assertEquals(22, queries.size());
+            assertEquals(23, queries.size());
             for (String query : queries) {
                 awaitData(query, load);
             }
