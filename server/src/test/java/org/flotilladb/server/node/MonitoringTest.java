@@ -95,7 +95,7 @@ class MonitoringTest {
                 Statement sql = connection.createStatement()) {
             sql.execute("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES 1");
             sql.execute("CALL FLOTILLA_SUBSCRIBE('mailer', 't')");
-            sql.execute("CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1)");
+            sql.execute("CALL FLOTILLA_SCHEDULE_BACKUP('" + folder.resolve("backups") + "', '1d', 1, '10s')");
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + ports.get(1) + "/metrics"))
                     .build();
             HttpClient http = HttpClient.newHttpClient();
