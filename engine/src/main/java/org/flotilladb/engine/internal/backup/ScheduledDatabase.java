@@ -44,7 +44,7 @@ final class ScheduledDatabase {
     private long checkedMs;
 
     /** Null while the schedule has none. */
-    private volatile ChangeLog log;
+    private volatile BackupLog log;
 
     ScheduledDatabase(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
         this.host = host;
@@ -58,14 +58,14 @@ final class ScheduledDatabase {
     }
 
     boolean isFailing() {
-        ChangeLog running = log;
+        BackupLog running = log;
         return isFailing || (running != null && running.isFailing());
     }
 
     /** Starts or ends the thread of the log. */
     synchronized void runLog(boolean isWanted) {
         if (isWanted && !closed && log == null) {
-            log = new ChangeLog(source, host, nowMs);
+            log = new BackupLog(source, host, nowMs);
             log.start();
         } else if (!isWanted && log != null) {
             log.close();
@@ -74,7 +74,7 @@ final class ScheduledDatabase {
     }
 
     void storeChanges() {
-        ChangeLog running = log;
+        BackupLog running = log;
         if (running != null) {
             running.follow();
         }

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * Stores the changes of one database beside its backups. It has a thread of its own, because a full backup may take hours. See "The log of
  * changes" in docs/internals/backup-format.md. Thread-safe.
  */
-final class ChangeLog {
-    private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
+final class BackupLog {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupLog.class);
 
     private static final long POLL_MS = 500;
 
@@ -42,7 +42,7 @@ final class ChangeLog {
 
     private record Task(BackupSchedule schedule, LogState state) {}
 
-    ChangeLog(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
+    BackupLog(BackupSource source, ScheduleHost host, LongSupplier nowMs) {
         this.source = source;
         this.host = host;
         this.nowMs = nowMs;
