@@ -1,6 +1,8 @@
 package org.flotilladb.base;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.lang.ref.Cleaner;
 import java.nio.file.Files;
@@ -90,6 +92,60 @@ public final class TemporaryFile implements AutoCloseable {
         file.seek(position);
         file.readFully(bytes, offset, count);
         return count;
+    }
+
+    /**
+     * Returns a stream that appends, and whose closing leaves the file open.
+     *
+     * @param content names it in an error, such as "A LOB"
+     */
+    public OutputStream output(String content) {
+        return new OutputStream() {
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                try {
+                    append(bytes, offset, length);
+                } catch (IOException e) {
+                    throw new IOException(
+                            content + " cannot be kept in a temporary file in " + System.getProperty("java.io.tmpdir")
+                                    + ": " + e.getMessage()
+                                    + ". Make free space there, or set java.io.tmpdir to another directory.",
+                            e);
+                }
+            }
+        };
+    }
+
+    /** Several streams may read at the same time. Each keeps the file from being collected. */
+    public InputStream input(long firstPosition) {
+        return new InputStream() {
+            private long position = firstPosition;
+
+            @Override
+            public int read() throws IOException {
+                byte[] one = new byte[1];
+                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            }
+
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                int count = length == 0 ? 0 : TemporaryFile.this.read(position, bytes, offset, length);
+                position += Math.max(0, count);
+                return count;
+            }
+
+            @Override
+            public long skip(long count) {
+                long skipped = Math.max(0, Math.min(count, sizeBytes() - position));
+                position += skipped;
+                return skipped;
+            }
+        };
     }
 
     @Override

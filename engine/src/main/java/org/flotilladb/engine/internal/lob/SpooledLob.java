@@ -145,63 +145,11 @@ public final class SpooledLob {
     }
 
     private LobContent content() {
-        return new LobContent(() -> new Input(this), null);
+        return new LobContent(() -> file.input(0), null);
     }
 
-    /** Appends to the file, which stays open. */
     private OutputStream output() {
-        return new OutputStream() {
-            @Override
-            public void write(int b) throws IOException {
-                write(new byte[] {(byte) b}, 0, 1);
-            }
-
-            @Override
-            public void write(byte[] bytes, int offset, int length) throws IOException {
-                try {
-                    file.append(bytes, offset, length);
-                } catch (IOException e) {
-                    throw new IOException(
-                            "A LOB cannot be kept in a temporary file in " + System.getProperty("java.io.tmpdir") + ": "
-                                    + e.getMessage()
-                                    + ". Make free space there, or set java.io.tmpdir to another directory.",
-                            e);
-                }
-            }
-        };
-    }
-
-    /** Reads the file from its beginning. Several streams may read at the same time. */
-    private static final class Input extends InputStream {
-        private final SpooledLob lob;
-        private long position;
-
-        Input(SpooledLob lob) {
-            this.lob = lob;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-        }
-
-        @Override
-        public int read(byte[] bytes, int offset, int length) throws IOException {
-            if (length == 0) {
-                return 0;
-            }
-            int read = lob.file.read(position, bytes, offset, length);
-            position += Math.max(0, read);
-            return read;
-        }
-
-        @Override
-        public long skip(long count) {
-            long skipped = Math.max(0, Math.min(count, lob.file.sizeBytes() - position));
-            position += skipped;
-            return skipped;
-        }
+        return file.output("A LOB");
     }
 
     /** Limits the number of bytes that are read from a stream. */

@@ -34,9 +34,15 @@ public final class FoldedLog implements Closeable {
     /** The newest first. */
     private final List<BackupFile> runs = new ArrayList<>();
 
+    private final int mergedFiles;
     private int writtenRuns;
 
     public FoldedLog(RestorePoint point, Passphrase passphrase, BackupListener listener) {
+        this(point, passphrase, listener, MERGED_FILES);
+    }
+
+    FoldedLog(RestorePoint point, Passphrase passphrase, BackupListener listener, int mergedFiles) {
+        this.mergedFiles = mergedFiles;
         this.point = point;
         this.passphrase = passphrase;
         this.progress = new ReadProgress("Reading the log", 0, listener);
@@ -46,9 +52,9 @@ public final class FoldedLog implements Closeable {
     public void read(Executor workers) throws IOException {
         List<LogFile> log = point.log();
         try {
-            for (int first = 0, groups = 1; first < log.size(); first += MERGED_FILES, groups++) {
+            for (int first = 0, groups = 1; first < log.size(); first += mergedFiles, groups++) {
                 List<FutureTask<BackupFile>> copies =
-                        log.subList(first, Math.min(log.size(), first + MERGED_FILES)).stream()
+                        log.subList(first, Math.min(log.size(), first + mergedFiles)).stream()
                                 .map(file -> new FutureTask<>(() -> fetch(file)))
                                 .toList();
                 copies.forEach(workers::execute);
@@ -56,8 +62,8 @@ public final class FoldedLog implements Closeable {
                     runs.add(0, await(copy));
                 }
                 mergeNewest(copies.size(), workers);
-                for (int rest = groups; rest % MERGED_FILES == 0; rest /= MERGED_FILES) {
-                    mergeNewest(MERGED_FILES, workers);
+                for (int rest = groups; rest % mergedFiles == 0; rest /= mergedFiles) {
+                    mergeNewest(mergedFiles, workers);
                 }
             }
         } catch (DamagedBackupException e) {

@@ -45,8 +45,9 @@ public record LogFile(long identity, long timeMs, long afterTs, String position,
         }
     }
 
-    static boolean isName(String name) {
-        return of(0, name) != null;
+    /** The end of a position, which tells the databases apart. */
+    static String mark(String position) {
+        return position.substring(position.indexOf('-'));
     }
 
     static long timestamp(String position) {

@@ -23,7 +23,8 @@ public record RestorePoint(
         List<PlacedFile> backups = BackupDirectory.select(source, notAfter);
         BackupChain chain = BackupChain.endingWith(backups.get(backups.size() - 1));
         if (source.isFile()) {
-            return ofBackup(chain, hasLog(chain.newest()), "");
+            BackupFile.Header header = chain.newest().header();
+            return new RestorePoint(chain, List.of(), header.timestamp(), header.timeMs(), hasLog(chain.newest()), "");
         }
         StoredLog log = new StoredLog(source.place());
         long wantedMs = notAfter == null ? Long.MAX_VALUE : notAfter.toEpochMilli();
@@ -45,11 +46,6 @@ public record RestorePoint(
             // The right to read one file includes no listing.
             return true;
         }
-    }
-
-    private static RestorePoint ofBackup(BackupChain chain, boolean omitsChanges, String note) {
-        BackupFile.Header header = chain.newest().header();
-        return new RestorePoint(chain, List.of(), header.timestamp(), header.timeMs(), omitsChanges, note);
     }
 
     private static RestorePoint atTime(BackupChain chain, StoredLog.Stretch log, long wantedMs) throws IOException {
@@ -84,7 +80,7 @@ public record RestorePoint(
     /** Chooses the state at a result of {@code FLOTILLA_POSITION()}. */
     public static RestorePoint atPosition(BackupLocation source, String position) throws IOException {
         long wantedTs = LogFile.timestamp(position);
-        String mark = position.substring(position.indexOf('-'));
+        String mark = LogFile.mark(position);
         List<PlacedFile> backups = BackupDirectory.select(source, null);
         StoredLog stored = new StoredLog(source.place());
         for (int i = backups.size() - 1; i >= 0 && !stored.isEmpty(); i--) {

@@ -8,6 +8,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import org.flotilladb.engine.backup.LogCoverage;
@@ -54,8 +55,8 @@ public final class StoredLog {
             listed.put(
                     folder,
                     names.stream()
-                            .filter(LogFile::isName)
                             .map(name -> LogFile.of(folder.identity, name))
+                            .filter(Objects::nonNull)
                             .toList());
         }
         return listed.get(folder);
@@ -97,8 +98,8 @@ public final class StoredLog {
         for (int i = path.size() - 1; i >= 0 && reachedMs - 1000 < nextMs; i--) {
             LogFile file = path.get(i);
             if (file.afterTs() > reachedTs) {
-                // A log that has ended begins again at a backup, and retention deletes the files before one.
-                boolean isMissing = !file.isFirst() && file.timeMs() < nextMs;
+                // A log that has ended begins again with a first file. An old backup may have no log left.
+                boolean isMissing = !file.isFirst() && (!files.isEmpty() || file.timeMs() < nextMs);
                 return new Stretch(files, isMissing ? missing(file, reachedMs) : null, true);
             }
             files.add(file);
@@ -109,8 +110,7 @@ public final class StoredLog {
     }
 
     private DamagedBackupException missing(LogFile following, long reachedMs) {
-        String end = HexFormat.of().toHexDigits(following.afterTs())
-                + following.position().substring(following.position().indexOf('-'));
+        String end = HexFormat.of().toHexDigits(following.afterTs()) + LogFile.mark(following.position());
         return new DamagedBackupException(
                         following.in(place),
                         "follows a file that is missing, whose name has _" + end + ". So the log ends at "
@@ -148,6 +148,8 @@ public final class StoredLog {
 
     /** Deletes the files that end before a backup, and not before a time. */
     void deleteBefore(BackupFile.Header oldest, long sinceMs) throws IOException {
+        // Without the first file of this log, that of an earlier schedule would seem to lack a file.
+        boolean keepsFirst = BackupDirectory.timeSeconds(backups.get(0)) < sinceMs / 1000;
         for (Folder folder : folders) {
             int order = folder.day.compareTo(LogFile.day(oldest.timestamp()));
             if (order > 0) {
@@ -158,7 +160,8 @@ public final class StoredLog {
             for (LogFile file : files(folder)) {
                 if (file.upToTs() <= oldest.timestamp()
                         && file.timeMs() <= oldest.timeMs()
-                        && file.timeMs() >= sinceMs) {
+                        && file.timeMs() >= sinceMs
+                        && !(keepsFirst && file.isFirst())) {
                     below.delete(file.name());
                 }
             }

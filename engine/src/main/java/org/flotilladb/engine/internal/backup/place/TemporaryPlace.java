@@ -50,23 +50,7 @@ public final class TemporaryPlace implements BackupPlace, AutoCloseable {
 
     @Override
     public InputStream read(String name, long offset, long lengthBytes) throws IOException {
-        TemporaryFile file = file(name);
-        return new InputStream() {
-            private long position = offset;
-
-            @Override
-            public int read() throws IOException {
-                byte[] one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-            }
-
-            @Override
-            public int read(byte[] bytes, int from, int length) throws IOException {
-                int count = file.read(position, bytes, from, length);
-                position += Math.max(0, count);
-                return count;
-            }
-        };
+        return file(name).input(offset);
     }
 
     @Override
@@ -75,21 +59,7 @@ public final class TemporaryPlace implements BackupPlace, AutoCloseable {
         return new NewFile() {
             @Override
             public OutputStream content() {
-                return new OutputStream() {
-                    @Override
-                    public void write(int value) throws IOException {
-                        write(new byte[] {(byte) value}, 0, 1);
-                    }
-
-                    @Override
-                    public void write(byte[] bytes, int from, int length) throws IOException {
-                        try {
-                            file.append(bytes, from, length);
-                        } catch (IOException e) {
-                            throw new IOException("the log needs room in java.io.tmpdir: " + e.getMessage(), e);
-                        }
-                    }
-                };
+                return file.output("The log");
             }
 
             @Override

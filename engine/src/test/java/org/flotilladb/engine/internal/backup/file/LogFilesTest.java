@@ -36,6 +36,9 @@ class LogFilesTest {
     private static final BackupListener SILENT = (phase, doneKeys, totalKeys, doneBytes) -> {};
     private static final Lineage LINEAGE = new Lineage(7, 1, "", 0);
 
+    /** So few that a short log is merged in several stages. */
+    private static final int MERGED_FILES = 3;
+
     private record Version(String key, String value, long commitTs, boolean dropsRange) {}
 
     private final Random random = new Random(SEED);
@@ -143,7 +146,7 @@ class LogFilesTest {
 
     private Map<String, String> read(RestorePoint point) throws IOException {
         Map<String, String> found = new TreeMap<>();
-        try (FoldedLog log = new FoldedLog(point, passphrase, SILENT)) {
+        try (FoldedLog log = new FoldedLog(point, passphrase, SILENT, MERGED_FILES)) {
             log.read(Runnable::run);
             try (StateReader reader = new StateReader(point.chain(), passphrase, log, "", SILENT)) {
                 while (reader.next()) {
@@ -206,6 +209,41 @@ class LogFilesTest {
         assertEquals(states.get(files.get(0).timeMs()), read(at(files.get(0).timeMs())));
         Files.delete(path(0));
         assertThrows(DamagedBackupException.class, () -> at(null));
+    }
+
+    @Test
+    void missingFileJustBeforeTheNextBackupIsNamed() throws IOException {
+        begin();
+        log(2);
+        change(3);
+        backUp();
+        log(1);
+        Files.delete(path(1));
+
+        String message = assertThrows(
+                        DamagedBackupException.class, () -> at(files.get(1).timeMs()))
+                .getMessage();
+        assertTrue(message.contains(files.get(1).position()), message);
+        assertEquals(keys, read(at(null)));
+    }
+
+    @Test
+    void retentionLeavesTheLogOfAnEarlierScheduleWhole() throws IOException {
+        begin();
+        log(1);
+        BackupRetention retention = new BackupRetention(1, 1, timeMs + 1000);
+        begin();
+        log(3);
+        change(3);
+        backUp();
+        log(1);
+        retention.deleteOld(place);
+        retention.deleteOldLog(place);
+
+        assertFalse(Files.exists(path(2)));
+        assertEquals(
+                List.of("", ""), coverage().stream().map(LogCoverage::problem).toList());
+        assertEquals(states.get(files.get(0).timeMs()), read(at(files.get(0).timeMs() + 5000)));
     }
 
     @Test
