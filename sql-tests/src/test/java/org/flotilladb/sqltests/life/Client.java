@@ -88,7 +88,7 @@ final class Client {
         return column(sql).get(0);
     }
 
-    /** Returns the SQLState with which a statement fails for good, or an empty text. */
+    /** Returns the SQLState of an error that no retry ends, or an empty text. */
     String refusal(String sql) throws Exception {
         try {
             run(sql);

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** The model outside the database: what the instances have been told, from the lines that they print. Thread-safe. */
+/** The model outside the database: the outcomes of the transactions, from the lines that they print. Thread-safe. */
 final class Ledger {
     /** The most that the loss of all disks may cost, with a log every 10 s. */
     private static final long MAX_LOSS_NS = TimeUnit.SECONDS.toNanos(15);

@@ -58,7 +58,7 @@ public final class Story {
     private final long seed;
     private final Random random;
     private final long beganNs = System.nanoTime();
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final List<String> lines = new CopyOnWriteArrayList<>();
     private final Set<Event> happened = EnumSet.noneOf(Event.class);
     private final Map<Set<Event>, Deque<Event>> decks = new HashMap<>();
     private final Ledger ledger = new Ledger();
@@ -99,7 +99,7 @@ public final class Story {
             story.live(args[1], args[2], Long.parseLong(args[4]), args[5].equals("old"));
         } catch (Exception | AssertionError e) {
             story.tell("FAILED: " + e);
-            System.out.println("\nThe story of seed " + story.seed + " has failed:\n" + String.join("\n", story.told));
+            System.out.println("\nThe story of seed " + story.seed + " has failed:\n" + String.join("\n", story.lines));
             e.printStackTrace(System.out);
             story.fleet.dumpThreads();
             System.exit(1);
@@ -118,7 +118,7 @@ public final class Story {
 
     private void tell(String text) {
         String line = LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS) + " " + text;
-        told.add(line);
+        lines.add(line);
         System.out.println(line);
     }
 
@@ -209,7 +209,10 @@ public final class Story {
         });
         if (!isMeanwhile) {
             harm.get();
-            Thread.sleep(15_000);
+            Patience.await(
+                    () -> "a longer history",
+                    () -> admin.refusal("SELECT * FROM FLOTILLA_AS_OF('30s', 'SELECT 1')")
+                            .isEmpty());
         }
         Thread.sleep(random.nextInt(3000));
         happen(deed, ofDeed);
