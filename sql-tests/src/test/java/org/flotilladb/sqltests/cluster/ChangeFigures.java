@@ -52,17 +52,28 @@ class ChangeFigures {
     }
 
     @Test
+    void measureWritersBesideListeners() throws Exception {
+        startInstances();
+        fill("small", SMALL_ROWS);
+        // On two cores, the JIT compilers take half of the time in the first minutes.
+        for (String listener : List.of("", "small 10", "small 100")) {
+            tell(instances, listener);
+            rate(8 * SECONDS, () -> update("small", SMALL_ROWS));
+        }
+        compare(
+                "three listeners of their table",
+                4 * ROUNDS,
+                SECONDS / 3 + 1,
+                isOn -> tell(instances, isOn ? "small 100" : ""));
+    }
+
+    @Test
     void measureListeners() throws Exception {
         startInstances();
         fill("small", SMALL_ROWS);
         fill("large", LARGE_ROWS);
         tell(instances, "small 100");
         rate(5 * SECONDS, () -> update("small", SMALL_ROWS));
-        compare(
-                "three listeners of their table",
-                4 * ROUNDS,
-                SECONDS / 3 + 1,
-                isOn -> tell(instances, isOn ? "small 100" : ""));
         tell(instances, "");
         for (int intervalMs : List.of(100, 10)) {
             delay("small", SMALL_ROWS, intervalMs);

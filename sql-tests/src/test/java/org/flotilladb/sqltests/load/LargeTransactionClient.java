@@ -39,10 +39,8 @@ public final class LargeTransactionClient {
     /** What the client does besides the steps. */
     enum Checks {
         NONE,
-        /** Reads during each commit, and compares rows and index afterwards. */
-        ROWS,
-        /** Also rolls each statement back first. */
-        ROLLBACK
+        /** Rolls each statement back first, reads during its commit, and compares rows and index afterwards. */
+        ALL
     }
 
     /** Arguments: the URL, the number of rows, the checks, and the steps. */
@@ -80,9 +78,9 @@ public final class LargeTransactionClient {
     }
 
     private void measure(Step step, Checks checks) throws Exception {
-        boolean isChecked = checks != Checks.NONE;
+        boolean isChecked = checks == Checks.ALL;
         Sums before = isChecked ? sums("") : null;
-        if (checks == Checks.ROLLBACK) {
+        if (isChecked) {
             statement.executeUpdate(sql(step, 1, rows));
             connection.rollback();
             check("the rows after the rollback", sums(""), before);

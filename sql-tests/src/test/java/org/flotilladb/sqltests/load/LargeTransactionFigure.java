@@ -60,7 +60,7 @@ public final class LargeTransactionFigure {
     private void onThreeNodes(List<Step> steps) throws Exception {
         try (ClusterProcesses cluster =
                 ClusterProcesses.start(directory, 3, List.of(), GcLog.options(directory, HEAP))) {
-            run(cluster.url("figure"), Checks.ROLLBACK, steps);
+            run(cluster.url("figure"), Checks.ALL, steps);
             for (long pid : cluster.pids()) {
                 System.out.println("a node's heap at most: " + GcLog.of(directory, pid));
             }
@@ -71,7 +71,7 @@ public final class LargeTransactionFigure {
     }
 
     private void besideH2() throws Exception {
-        List<String> ours = run(fileUrl(), Checks.ROWS, STATEMENTS);
+        List<String> ours = run(fileUrl(), Checks.ALL, STATEMENTS);
         run("jdbc:h2:" + directory.resolve("loaded"), Checks.NONE, List.of(Step.LOAD));
         for (Step step : STATEMENTS) {
             Path file = directory.resolve(step + ".mv.db");
