@@ -58,6 +58,7 @@ final class Fleet {
         private volatile boolean hasStarted;
         private volatile JavaProcess process;
         private volatile Release running;
+        private int failedStarts;
 
         Instance() throws IOException, InterruptedException {}
 
@@ -97,16 +98,13 @@ final class Fleet {
         }
 
         /** Like a platform, it starts a process again that has failed at its start. */
-        private void awaitStart() throws Exception {
-            for (int attempt = 1; ; attempt++) {
-                await(() -> "the start of " + machine, () -> hasStarted || !process.isAlive());
-                if (hasStarted) {
-                    return;
-                }
-                require(attempt < MAX_STARTS, machine + " does not start" + process.errors());
+        private boolean checkStart() throws IOException {
+            if (!process.isAlive() && !hasStarted) {
+                require(++failedStarts < MAX_STARTS, machine + " does not start: see its log" + process.errors());
                 narrator.accept(machine + " has failed at its start, and starts again");
                 start();
             }
+            return hasStarted;
         }
 
         void signal(String name) {
@@ -117,7 +115,7 @@ final class Fleet {
         void killAndRestart() throws Exception {
             process.kill();
             start();
-            awaitStart();
+            awaitStart(List.of(this));
         }
 
         void giveBack() {
@@ -168,10 +166,19 @@ final class Fleet {
         for (Instance instance : added) {
             instance.start();
         }
-        for (Instance instance : added) {
-            instance.awaitStart();
-            instance.giveBack();
-        }
+        awaitStart(added);
+        added.forEach(Instance::giveBack);
+    }
+
+    /** Watches all at once, because founders wait for one another. */
+    private static void awaitStart(List<Instance> starting) throws Exception {
+        await(() -> "the start of " + starting, () -> {
+            boolean haveStarted = true;
+            for (Instance instance : starting) {
+                haveStarted &= instance.checkStart();
+            }
+            return haveStarted;
+        });
     }
 
     /** Takes a running instance that no other event uses. */
