@@ -55,6 +55,8 @@ public final class RepeatedUse {
                 Connection altered = altering.getConnection()) {
             execute(serving, "CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR)");
             execute(truncated, "CREATE TABLE t (id INT PRIMARY KEY)");
+            // A truncated table is a part of the history, which lasts an hour by default.
+            execute(truncated, "CALL FLOTILLA_SET_PLACEMENT('retention_ms', '10000')");
             execute(altered, "CREATE TABLE t (id INT PRIMARY KEY, v VARCHAR)");
             execute(altered, "INSERT INTO t VALUES (1, 'no number')");
             List<Use> uses = List.of(

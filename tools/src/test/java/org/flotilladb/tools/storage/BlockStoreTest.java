@@ -343,6 +343,19 @@ class BlockStoreTest {
         assertEquals(0, store.blockBytes());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void blockTakesOnlyAPageOfTheLocksOfALargeCommit(boolean reverse) {
+        open(false, new BlockMemory(1 << 24));
+        KvBatch batch = store.batch();
+        byte[] lock = new LockRecord(MutationKind.DELETE, key(0), 1, 1000, 0, 1, null, null, null).encode();
+        IntStream.range(1, 20_000).forEach(each -> batch.put(Family.LOCK, MvccKeys.prefix(key(each)), lock));
+        store.write(batch);
+
+        store.rows().scan(KeySpan.ALL, reverse, 100, 1 << 20, Long.MAX_VALUE, MvccReader.NO_BYPASS);
+        assertTrue(store.blockBytes() > 0 && store.blockBytes() < 100_000, () -> store.blockBytes() + " bytes");
+    }
+
     @Test
     void storeInMemoryKeepsNoCopyOfRowsThatReplaceDeletedOnes() {
         open(true, new BlockMemory(1 << 24));
