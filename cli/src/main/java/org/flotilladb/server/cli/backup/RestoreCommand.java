@@ -199,8 +199,10 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private static Instant time(String text) {
         try {
-            TemporalAccessor time = DateTimeFormatter.ISO_DATE_TIME.parseBest(
-                    text.strip().replace(' ', 'T'), OffsetDateTime::from, LocalDateTime::from);
+            // SQL prints an offset of whole hours without its minutes.
+            String iso = text.strip().replace(' ', 'T').replaceFirst("[+-]\\d\\d$", "$0:00");
+            TemporalAccessor time =
+                    DateTimeFormatter.ISO_DATE_TIME.parseBest(iso, OffsetDateTime::from, LocalDateTime::from);
             return time instanceof LocalDateTime local
                     ? local.atZone(ZoneId.systemDefault()).toInstant()
                     : Instant.from(time);

@@ -13,7 +13,6 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -172,24 +171,51 @@ class LogOfChangesTest {
     }
 
     @Test
+    void shortSessionOfASuccessorIsSaved() throws SQLException {
+        replaceBy(url("second") + ";RESTORE_FROM=" + backups);
+        run("INSERT INTO t VALUES 2");
+        replaceBy(url("third") + ";RESTORE_FROM=" + backups);
+        assertEquals("1,2", run(IDS));
+    }
+
+    @Test
+    void logContinuesWithoutTheFilesBeforeTheNewestBackup() throws Exception {
+        run("CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1d', 9, '30s')");
+        awaitStatus("STATE = 'DONE'");
+        run("INSERT INTO t VALUES 2");
+        replaceBy(url("first"));
+        int before = files(".changes").size();
+        run("INSERT INTO t VALUES 3");
+        // The next file is due only in 30 s.
+        awaitFiles(".changes", before + 1);
+        run("BACKUP TO '" + backups + "'");
+        for (Path file : files(".changes")) {
+            Files.delete(file);
+        }
+        run("INSERT INTO t VALUES 4");
+        replaceBy(url("second") + ";RESTORE_FROM=" + backups);
+        assertEquals("1,2,3,4", run(IDS));
+    }
+
+    @Test
     void unreachablePlaceIsReportedAndTheLogCatchesUp() throws Exception {
         Path away = Files.move(backups, folder.resolve("away"));
         run("INSERT INTO t VALUES 2");
         awaitStatus("STATE = 'FAILED'");
-        Instant between = Instant.now();
+        String between = run("CALL CURRENT_TIMESTAMP");
         // Only the log keeps the first version of this row.
         run("CALL FLOTILLA_COMPACT(); DELETE FROM t WHERE id = 2; CALL FLOTILLA_COMPACT()");
         awaitStatus("UNSAVED_SECONDS >= 2");
         Files.move(away, backups);
         shop.close();
 
-        assertContains("0 Restored", restore(url("earlier"), "--at", between.toString()));
+        assertContains("0 Restored", restore(url("earlier"), "--at", between));
         replaceBy(url("earlier"));
         assertEquals("1,2", run(IDS));
     }
 
     @Test
-    void missingFileIsNamedAndALostLastFileCausesABackup() throws Exception {
+    void missingFileIsNamedAndFailsTheSchedule() throws Exception {
         for (int id = 2; id <= 4; id++) {
             int before = files(".changes").size();
             run("INSERT INTO t VALUES " + id);
@@ -198,6 +224,11 @@ class LogOfChangesTest {
         shop.close();
         assertContains("each second up to", restore("--list"));
         assertContains("and its changes up to", restore("--verify"));
+        String file = files(".backup").get(0).toString();
+        assertContains(
+                "Name the directory",
+                CapturedMain.run("restore", file, "--verify", "--at", "2999-01-01 00:00")
+                        .err());
 
         List<Path> log = files(".changes");
         Files.delete(log.get(1));
@@ -207,7 +238,17 @@ class LogOfChangesTest {
         }
         assertThrows(SQLException.class, () -> DriverManager.getConnection(url("none") + ";RESTORE_FROM=" + backups));
 
-        Files.delete(log.get(log.size() - 1));
+        replaceBy(url("first"));
+        awaitStatus("STATE = 'FAILED' AND MESSAGE LIKE '%missing, whose name has _" + position + "%'");
+        run("CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1d', 3, '1s')");
+        awaitStatus("MESSAGE LIKE '%000002-%'");
+    }
+
+    @Test
+    void lostLastFileCausesABackup() throws Exception {
+        run("INSERT INTO t VALUES 2, 3, 4");
+        shop.close();
+        Files.delete(files(".changes").get(files(".changes").size() - 1));
         replaceBy(url("first"));
         run("INSERT INTO t VALUES 5");
         awaitStatus("MESSAGE LIKE '%000002-%'");

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.backup.BackupSchedules;
 import org.flotilladb.engine.backup.ScheduleHost;
@@ -88,10 +89,14 @@ public final class BackupScheduler implements BackupSchedules {
         if (!host.hasTurn()) {
             return;
         }
-        refresh().forEach((id, schedule) -> {
+        forEach(refresh(), ScheduledDatabase::follow);
+    }
+
+    private void forEach(Map<Long, BackupSchedule> current, BiConsumer<ScheduledDatabase, BackupSchedule> action) {
+        current.forEach((id, schedule) -> {
             ScheduledDatabase database = databases.get(id);
             if (closed.getCount() > 0 && database != null) {
-                database.follow(schedule);
+                action.accept(database, schedule);
             }
         });
     }
@@ -113,8 +118,9 @@ public final class BackupScheduler implements BackupSchedules {
     @Override
     public void storeChanges() {
         try (WorkerThreads worker = new WorkerThreads("flotilla-backup-log", 1)) {
-            if (refresh().values().stream().anyMatch(BackupSchedule::hasLog)) {
-                CompletableFuture.runAsync(() -> databases.values().forEach(ScheduledDatabase::storeChanges), worker)
+            Map<Long, BackupSchedule> current = refresh();
+            if (current.values().stream().anyMatch(BackupSchedule::hasLog)) {
+                CompletableFuture.runAsync(() -> forEach(current, ScheduledDatabase::storeChanges), worker)
                         .orTimeout(MAX_STORE_MS, TimeUnit.MILLISECONDS)
                         .join();
             }

@@ -133,7 +133,10 @@ final class LogAppend implements Closeable {
             throw new KeySpaceException(
                     FailureKind.NO_HISTORY, "The database has another identity or encryption than its log.");
         }
-        checkLastFile();
+        // Retention may have deleted a file that ends before the newest backup.
+        if (survey.newest().header().timestamp() < before.upToTs()) {
+            checkLastFile();
+        }
         PlacedFile path = name.in(place);
         file = path.place().create(path.name());
         out = new EntryWriter(

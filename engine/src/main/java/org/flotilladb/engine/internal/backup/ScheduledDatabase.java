@@ -13,6 +13,7 @@ import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.internal.backup.file.BackupDirectory;
 import org.flotilladb.engine.internal.backup.file.BackupRetention;
 import org.flotilladb.engine.internal.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.backup.file.StoredLog;
 import org.flotilladb.engine.internal.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.job.JobRecord;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes the scheduled backups of one database. One transaction records a job and names it in the state of the schedule. While that job has
- * an owner, no other process begins one. One thread calls {@link #follow}; another one may call {@link #close}.
+ * an owner, no other process begins one. Thread-safe.
  */
 final class ScheduledDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledDatabase.class);
@@ -35,6 +36,12 @@ final class ScheduledDatabase {
     /** Providers charge for each request. */
     private static final long CHECK_BUCKET_MS = 30_000;
 
+    /** A day of the log has thousands of files to list. */
+    private static final long CHECK_LOG_MS = 300_000;
+
+    /** Held during a backup, for which {@link #close} does not wait. */
+    private final Object following = new Object();
+
     private final BackupSource source;
     private final ScheduleHost host;
     private final LongSupplier nowMs;
@@ -42,6 +49,7 @@ final class ScheduledDatabase {
     private volatile boolean closed;
     private volatile boolean isFailing;
     private long checkedMs;
+    private long logCheckedMs;
 
     /** Null while the schedule has none. */
     private volatile BackupLog log;
@@ -73,9 +81,13 @@ final class ScheduledDatabase {
         }
     }
 
-    void storeChanges() {
+    /** Also takes the backup at which the log begins, because a short program may never reach it. */
+    void storeChanges(BackupSchedule schedule) {
         BackupLog running = log;
         if (running != null) {
+            if (lacksLog(schedule)) {
+                follow(schedule);
+            }
             running.follow();
         }
     }
@@ -87,6 +99,12 @@ final class ScheduledDatabase {
 
     /** Takes a backup or checks the place, if either is due. */
     void follow(BackupSchedule schedule) {
+        synchronized (following) {
+            backUpOrCheck(schedule);
+        }
+    }
+
+    private void backUpOrCheck(BackupSchedule schedule) {
         ScheduleState state = source.transactions().read(this::state);
         isFailing = state.hasFailed();
         long checkEveryMs = BackupPaths.isBucket(schedule.directory()) ? CHECK_BUCKET_MS : CHECK_DIRECTORY_MS;
@@ -102,17 +120,29 @@ final class ScheduledDatabase {
         try {
             PlaceSurvey survey =
                     BackupErrors.converted(schedule.directory(), () -> requirePlace(schedule, state, false));
-            return survey.newest() != null
-                            && survey.newest().path().equals(survey.last())
-                            && BackupDirectory.reaches(survey.members(), state.backupMs())
+            boolean hasBackup = survey.newest() != null
+                    && survey.newest().path().equals(survey.last())
+                    && BackupDirectory.reaches(survey.members(), state.backupMs());
+            String loss = hasBackup
+                    ? checkLog(schedule, survey)
+                    : "The last backup is damaged, or was removed from " + schedule.directory();
+            return loss.isEmpty()
                     ? state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()))
-                    : state.failed(
-                            nowMs.getAsLong(),
-                            "The last backup is damaged, or was removed from " + schedule.directory()
-                                    + ". The next one follows within five minutes.");
+                    : state.failed(nowMs.getAsLong(), loss + ". The next backup follows within five minutes.");
         } catch (SQLException e) {
             return state.checked(e.getMessage());
         }
+    }
+
+    /** Returns an empty text unless a file is missing in the log of the newest backup. */
+    private String checkLog(BackupSchedule schedule, PlaceSurvey survey) throws SQLException {
+        if (!schedule.hasLog() || Math.abs(nowMs.getAsLong() - logCheckedMs) < CHECK_LOG_MS) {
+            return "";
+        }
+        StoredLog.Stretch stored = BackupErrors.converted(
+                schedule.directory(), () -> new StoredLog(survey.place()).after(survey.newest()));
+        logCheckedMs = nowMs.getAsLong();
+        return stored.missing() == null ? "" : stored.missing().getMessage().replaceFirst("\\.$", "");
     }
 
     private void recordCheck(ScheduleState before, ScheduleState after) {

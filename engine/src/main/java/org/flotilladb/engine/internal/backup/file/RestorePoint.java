@@ -24,7 +24,9 @@ public record RestorePoint(
         BackupChain chain = BackupChain.endingWith(backups.get(backups.size() - 1));
         if (source.isFile()) {
             BackupFile.Header header = chain.newest().header();
-            return new RestorePoint(chain, List.of(), header.timestamp(), header.timeMs(), hasLog(chain.newest()), "");
+            boolean hasLog = hasLog(chain.newest());
+            String note = hasLog && notAfter != null ? "Name the directory instead of the file to use its log." : "";
+            return new RestorePoint(chain, List.of(), header.timestamp(), header.timeMs(), hasLog, note);
         }
         StoredLog log = new StoredLog(source.place());
         long wantedMs = notAfter == null ? Long.MAX_VALUE : notAfter.toEpochMilli();
