@@ -89,7 +89,7 @@ final class Fleet {
                     "--spring.datasource.url=jdbc:flotilla:node:"
                             + machine.disk().resolve("data") + ";DISCOVER=" + NAME + ":"
                             + PORT + ";EXPECT=" + SIZE + ";EPHEMERAL=TRUE;CERTS=certs/" + NAME + ";HTTP=0.0.0.0:"
-                            + Machine.HTTP_PORT + ";START_TIMEOUT_MS=300000" + running.settings));
+                            + Machine.HTTP_PORT + ";SERVE_SESSIONS=TRUE;START_TIMEOUT_MS=300000" + running.settings));
             process = JavaProcess.start(folder, command, line -> {
                 hasStarted |= line.equals("started");
                 orders.addAndGet(line.startsWith("ordered ") ? 1 : 0);

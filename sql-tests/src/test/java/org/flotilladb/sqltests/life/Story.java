@@ -123,7 +123,7 @@ public final class Story {
     }
 
     private void live(String newClassPath, String oldClassPath, long minutes, boolean staysOld) throws Exception {
-        String settings = ";SERVE_SESSIONS=TRUE;RESTORE_FROM=" + bucket.location("shop");
+        String settings = ";RESTORE_FROM=" + bucket.location("shop");
         isOld = staysOld || seed % 3 == 0;
         tell("seed " + seed + (isOld ? ", beginning on the earlier release" : ""));
         fleet.use(
@@ -171,7 +171,6 @@ public final class Story {
         Patience.await(
                 () -> "the new cluster version",
                 () -> admin.refusal("SELECT FLOTILLA_POSITION()").isEmpty());
-        admin.run("CALL FLOTILLA_SET_PLACEMENT('enforce_rights', 'true')");
         events.deploy(random, true);
         ledger.waiveMails();
         audit.uncheckedRuns = ledger.highestRun();

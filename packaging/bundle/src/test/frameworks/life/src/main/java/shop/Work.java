@@ -78,7 +78,7 @@ class Work implements SmartLifecycle {
                 entities.persist(purchase);
                 jdbc.update("INSERT INTO tasks (token) VALUES (?)", token);
                 jdbc.update("INSERT INTO outbox (token) VALUES (?)", token);
-                jdbc.update("INSERT INTO visits VALUES (?, DATEADD(SECOND, ?, CURRENT_TIMESTAMP))", token, token % 2 == 0 ? 5 : 86_400);
+                jdbc.update("INSERT INTO visits (token, expires) VALUES (?, DATEADD(SECOND, ?, CURRENT_TIMESTAMP))", token, token % 2 == 0 ? 5 : 86_400);
             });
         } catch (RuntimeException e) {
             if (!state(e).equals("08007")) {
