@@ -130,6 +130,17 @@ class PlacementEngineTest {
     }
 
     @Test
+    void newLeaderAcceptsARestartBeforeTheFirstHeartbeats() {
+        ModelCluster cluster = fourStoresWithNineRegions();
+        cluster.engine.lead(2, cluster.nowNs());
+        assertNull(cluster.engine.steering(cluster.nowNs()).rejects(1, StoreState.STORE_WITHOUT_LEADERS));
+
+        long laterNs = cluster.nowNs() + 2 * ModelCluster.SILENT_AFTER_MS * 1_000_000;
+        String why = cluster.engine.steering(laterNs).rejects(1, StoreState.STORE_WITHOUT_LEADERS);
+        assertTrue(why.startsWith("no other Store"), why);
+    }
+
+    @Test
     void peersStayWhenAllStoresShareFullDisk() {
         ModelCluster cluster = fourStoresWithNineRegions();
         cluster.stores.values().forEach(store -> store.availableBytes = ModelCluster.RESERVE_BYTES);
