@@ -3,6 +3,7 @@ package org.flotilladb.sqltests.jdbc;
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.sql.BatchUpdateException;
@@ -106,6 +107,89 @@ class WriteShortcutsTest {
             assertEquals(batch(database.h2, sql, keys), batch(database.flotilla, sql, keys));
             database.assertSame(ALL, "SELECT * FROM child ORDER BY 1", "ROLLBACK");
         }
+    }
+
+    /** The 60 rows that match and the 240 that do not would each need a request or two. */
+    @Test
+    void mergeLocksItsRowsAndItsNewKeysTogether() throws SQLException {
+        database.assertSame("INSERT INTO log SELECT x FROM SYSTEM_RANGE(1, 300)", "SET AUTOCOMMIT OFF");
+        String merge = "MERGE INTO t USING log s"
+                + " ON id = s.n WHEN MATCHED THEN UPDATE SET n = 1 WHEN NOT MATCHED THEN INSERT VALUES (s.n, 2, s.n)";
+        long requests = database.requests(merge, "ROLLBACK");
+        assertTrue(requests < 20, requests + " requests");
+        database.assertSame(merge);
+        assertEquals(List.of(), rows(other, "SELECT id FROM t FOR UPDATE SKIP LOCKED"));
+        try (Connection impatient = database.connect(";LOCK_TIMEOUT=1")) {
+            impatient.setAutoCommit(false);
+            SQLException e =
+                    assertThrows(SQLException.class, () -> rows(impatient, "INSERT INTO t VALUES (999, 0, 300)"));
+            assertEquals("HYT00", e.getSQLState());
+        }
+        database.assertSame("COMMIT", ALL);
+    }
+
+    /** Each source row has a key, a number and a unique value. The first violation in their order is reported. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "(1, 1, 1), (70, 1, 70), (2, 1, 102), (71, 1, 2), (72, 1, 72)",
+                "(70, 1, 5), (5, 1, 105)",
+                "(70, 1, 5), (5, 0, 0)",
+                "(5, 0, 0), (70, 1, 5)",
+                "(70, 1, 5), (6, -1, 6)",
+                "(70, 1, 5), (71, -1, 71)",
+                "(1, 1, 1), (2, 1, 7), (70, -1, 70)",
+                "(70, 1, 70), (1, 1, 70)",
+                "(70, 1, 70), (70, 1, 71)",
+                "(1, 1, 1), (2, 1, 2), (2, 2, 2)",
+                "(70, 1, 70), (71, 9, 71), (3, -1, 3)",
+                "(70, 1, 70), (8, 0, 0), (71, 1, 8), (3, 1, 103)"
+            })
+    void mergeHasTheErrorsAndRowsOfH2(String source) throws SQLException {
+        database.assertSame(
+                "CREATE TABLE child (p INT REFERENCES t (u) ON DELETE CASCADE ON UPDATE CASCADE, n INT UNIQUE)",
+                "INSERT INTO child VALUES (1, 0), (1, 1), (1, 2), (3, 3), (8, 4)",
+                "ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES child (n)");
+        for (String autocommit : List.of("OFF", "ON")) {
+            database.assertSame("SET AUTOCOMMIT " + autocommit);
+            assertEquals(merge(database.h2, source), merge(database.flotilla, source));
+            database.assertSame(ALL, "SELECT * FROM child ORDER BY n", "ROLLBACK");
+        }
+    }
+
+    private static String merge(Connection connection, String source) {
+        try {
+            return rows(
+                            connection,
+                            "MERGE INTO t USING (VALUES " + source
+                                    + ") s (a, b, c) ON id = a WHEN MATCHED AND b = 0 THEN DELETE"
+                                    + " WHEN MATCHED THEN UPDATE SET n = b, u = c WHEN NOT MATCHED THEN INSERT VALUES (a, b, c)")
+                    .toString();
+        } catch (SQLException e) {
+            return e.getSQLState();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UPDATE t SET n = 5 WHERE id = 30", "INSERT INTO t VALUES (65, 0, 65)"})
+    void mergeWaitsForARowOfAnotherTransactionAndKeepsEarlierWrites(String write) throws SQLException {
+        other.setAutoCommit(false);
+        rows(other, write);
+        String merge = "MERGE INTO t USING SYSTEM_RANGE(1, 70) ON id = x"
+                + " WHEN MATCHED THEN UPDATE SET n = n + 1 WHEN NOT MATCHED THEN INSERT VALUES (x, 1, x)";
+        try (Connection impatient = database.connect(";LOCK_TIMEOUT=1")) {
+            impatient.setAutoCommit(false);
+            rows(impatient, "UPDATE t SET n = 100 WHERE id = 2");
+            assertEquals(
+                    "HYT00",
+                    assertThrows(SQLException.class, () -> rows(impatient, merge))
+                            .getSQLState());
+            assertEquals(List.of("60|100"), rows(impatient, "SELECT COUNT(*), SUM(n) FROM t"));
+            other.rollback();
+            assertEquals(List.of("70"), rows(impatient, merge));
+            impatient.commit();
+        }
+        assertEquals(List.of("70|170"), rows(other, "SELECT COUNT(*), SUM(n) FROM t"));
     }
 
     @ParameterizedTest

@@ -101,8 +101,9 @@ final class StatementRunner {
     <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
         StatementDescription statement = known.description();
         // In some modes the last identity is that of the last inserted row, whose key may not be checked yet.
-        boolean setsIdentity =
-                statement.has(Trait.ONLY_INSERTS) && connection.session().getMode().takeInsertedIdentity;
+        boolean merges = statement.has(Trait.MERGES_PLAINLY) && !statement.runsCode();
+        boolean setsIdentity = (merges || statement.has(Trait.ONLY_INSERTS))
+                && connection.session().getMode().takeInsertedIdentity;
         boolean usesValues = setsIdentity
                 || statement.runsCode()
                 || statement.has(Trait.READS_SESSION)
@@ -118,6 +119,8 @@ final class StatementRunner {
             connection.state().checks().allow(InsertChecks.Scope.BATCH, batch == Batch.AS_TRANSACTION);
         } else if (statement.has(Trait.ONLY_INSERTS)) {
             connection.state().checks().allow(InsertChecks.Scope.STATEMENT, commits && !statement.runsCode());
+        } else if (merges) {
+            connection.state().checks().allow(InsertChecks.Scope.STATEMENT, false);
         }
         try {
             return withTemporaries(sql, known, work);

@@ -28,6 +28,7 @@ final class WriteShortcuts {
     static WriteShortcuts of(StatementDescription statement) {
         boolean isPlain = statement.has(Trait.WRITES_PLAINLY)
                 || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
+                || statement.has(Trait.MERGES_PLAINLY)
                 || statement.has(Trait.LOCKS_PLAINLY);
         boolean isRepeatable = isPlain
                 && !statement.runsCode()
@@ -42,10 +43,12 @@ final class WriteShortcuts {
     /** Prepares an execution that is not part of a batch. */
     void allow(SessionState state, SessionLocal session) {
         boolean reliesOnRows = nextReliesOnRows();
-        if (statement.kind() != Kind.QUERY || !session.isLazyQueryExecution()) {
+        // The source of a MERGE may read rows that no lock confirms.
+        boolean merges = statement.has(Trait.MERGES_PLAINLY);
+        if (!merges && (statement.kind() != Kind.QUERY || !session.isLazyQueryExecution())) {
             state.takeTimestamp(reliesOnRows ? Timestamp.LATE : Timestamp.AT_ACCESS);
         }
-        if (reliesOnRows && statement.has(Trait.WRITES_PLAINLY)) {
+        if (reliesOnRows && (merges || statement.has(Trait.WRITES_PLAINLY))) {
             state.locks().group(Grouping.STATEMENT);
         }
     }

@@ -31,6 +31,7 @@ import org.h2.command.dml.Delete;
 import org.h2.command.dml.ExecuteImmediate;
 import org.h2.command.dml.Explain;
 import org.h2.command.dml.Insert;
+import org.h2.command.dml.MergeUsing;
 import org.h2.command.dml.NoOperation;
 import org.h2.command.dml.RunScriptCommand;
 import org.h2.command.dml.ScriptCommand;
@@ -192,6 +193,11 @@ public final class StatementAnalyzer {
             return change instanceof Update ? Kind.UPDATE : Kind.DELETE;
         }
         set(Trait.COPIES_ROWS, parts.filters > 0);
+        set(
+                Trait.MERGES_PLAINLY,
+                change instanceof MergeUsing
+                        && !traits.contains(Trait.LOCKS_ROWS)
+                        && !traits.contains(Trait.WRITES_IN_QUERY));
         if (change instanceof Insert
                 && !H2Statements.ignoresDuplicates(change)
                 && H2Statements.duplicateKeyUpdates(change) == null) {

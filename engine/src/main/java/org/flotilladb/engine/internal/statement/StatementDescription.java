@@ -73,6 +73,8 @@ public record StatementDescription(
         SHOWS_SEQUENCES,
         /** One INSERT that fails if a row exists. */
         ONLY_INSERTS,
+        /** One MERGE ... USING whose queries neither lock nor write. */
+        MERGES_PLAINLY,
         /** It inserts the rows of a query. */
         COPIES_ROWS,
         /** One UPDATE or DELETE that reads only the rows of its table, without a limit. */

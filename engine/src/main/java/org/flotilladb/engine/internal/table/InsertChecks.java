@@ -87,6 +87,8 @@ public final class InsertChecks {
     private Target table;
 
     private Command command;
+    /** The row that is being inserted. A MERGE also updates rows, whose keys are checked immediately. */
+    private Row inserted;
     /** Identifies the current scope. Each scope has a new object. */
     private Object step = new Object();
 
@@ -142,6 +144,7 @@ public final class InsertChecks {
     private void reset() {
         table = null;
         command = null;
+        inserted = null;
     }
 
     /** Called at the beginning of each statement that inserts rows. */
@@ -152,6 +155,11 @@ public final class InsertChecks {
         table = target;
         command = session.getCurrentCommand();
         postponesReferences = target.references().any() && !target.references().needImmediateCheck();
+    }
+
+    /** Called before the indexes receive a new row. */
+    void inserts(Row row) {
+        inserted = table == null ? null : row;
     }
 
     /** Called after the last row of a statement. */
@@ -201,7 +209,7 @@ public final class InsertChecks {
     /** Postpones the check whether a key exists. Returns false if the caller must check immediately. */
     boolean postpones(
             SessionLocal session, Target target, Unique index, Row row, KeyTransaction transaction, byte[] key) {
-        if (!postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
+        if (row != inserted || !postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
             return false;
         }
         Shortcut.POSTPONED_CHECKS.count();
@@ -221,6 +229,13 @@ public final class InsertChecks {
             runPostponed(session);
         }
         return postponesReferences;
+    }
+
+    /** Called before a row is locked. Only the checks of consecutive inserts wait, so the errors of a MERGE keep their order. */
+    void rowMatches(SessionLocal session, Target target) {
+        if (postpones(session, target)) {
+            runPostponed(session);
+        }
     }
 
     /** Called before a statement fails. Throws the error of an earlier row if a postponed check finds one. */

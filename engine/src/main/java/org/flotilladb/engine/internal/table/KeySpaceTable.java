@@ -215,6 +215,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void addRow(SessionLocal session, Row row) {
+        state(session).checks().inserts(row);
         afterEarlierRows(session, () -> writer.add(session, row));
         state(session).countRows(statistics, 1, 1);
     }
@@ -349,6 +350,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         if (state(session).batchReads().collects()) {
             return null;
         }
+        state(session).checks().rowMatches(session, this);
         try {
             byte[] key = rowKey(row.getKey());
             KeyTransaction transaction = transaction(session);
@@ -445,8 +447,12 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             matchesInstalledAt = catalogId;
         }
         InsertChecks checks = state(session).checks();
-        if (type == Trigger.INSERT && !beforeAction) {
+        // The type of a MERGE has a bit for each of its actions.
+        boolean inserts = (type & Trigger.INSERT) != 0;
+        if (inserts && !beforeAction) {
             checks.ends(session, this);
+        }
+        if (type == Trigger.INSERT && !beforeAction) {
             CopiedDefinitions.filled(this);
         }
         RunningCommand running = physicalId != 0 ? RunningCommand.of(session) : null;
@@ -465,7 +471,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
                     : new ChangedRows(session, this, mirror.keySpace().temporarySpace());
             running.changeBegins(this, transaction(session), changed);
         }
-        if (type == Trigger.INSERT && beforeAction) {
+        if (inserts && beforeAction) {
             checks.begins(session, this);
         }
     }
