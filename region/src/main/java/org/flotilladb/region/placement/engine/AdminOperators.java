@@ -240,21 +240,13 @@ public final class AdminOperators {
         return switch (wanted) {
             case STORE_UP -> null;
             case STORE_WITHOUT_LEADERS ->
-                cluster.stores().stream().anyMatch(other -> other != store && mayLead(other))
+                cluster.stores().stream().anyMatch(other -> other != store && cluster.mayAcceptLeaders(other))
                         ? null
                         : "no other Store can take over the leaders of " + store.name();
             case STORE_DRAINING -> rejectsDrain(store);
             case STORE_GONE -> cluster.isConnected(store) ? rejectsLiveStore(store) : null;
             default -> "the state of a Store cannot be set to " + wanted;
         };
-    }
-
-    /** A new leader of the Placement Driver has not heard of any Store yet. */
-    private boolean mayLead(StoreView store) {
-        return store.state() == StoreState.STORE_UP
-                && !store.isWitness()
-                && (store.hasHeartbeat() || store.store().getRegistered())
-                && !cluster.isUnresponsive(store);
     }
 
     /** The error message for a Store that was removed from the cluster. */

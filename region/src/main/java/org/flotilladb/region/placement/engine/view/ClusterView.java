@@ -190,6 +190,14 @@ public final class ClusterView {
         return store != null && store.state() == StoreState.STORE_UP && isConnected(store) && !store.isWitness();
     }
 
+    /** Also true for a Store that a new leader of the Placement Driver has not heard of yet. */
+    public boolean mayAcceptLeaders(StoreView store) {
+        return store.state() == StoreState.STORE_UP
+                && !store.isWitness()
+                && (store.hasHeartbeat() || store.store().getRegistered())
+                && !isUnresponsive(store);
+    }
+
     /** Whether leaders are moved to this Store by choice. A Store that warms up gets them only if all others do, too. */
     public boolean attractsLeaders(StoreView store) {
         return isFit(store)
