@@ -198,6 +198,23 @@ class LogOfChangesTest {
     }
 
     @Test
+    void scheduleThatKeepsOneBackupDeletesTheOldLogAndLosesNothing() throws Exception {
+        backups = folder.resolve("only one");
+        run("CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '2s', 1, '1s')");
+        awaitStatus("STATE = 'DONE'");
+        awaitFiles(".changes", 1);
+        Path oldest = files(".changes").get(0);
+        int id = 1;
+        while (Files.exists(oldest)) {
+            run("INSERT INTO t VALUES " + ++id);
+            LockSupport.parkNanos(20_000_000);
+        }
+        run("INSERT INTO t VALUES " + ++id);
+        replaceBy(url("second") + ";RESTORE_FROM=" + backups);
+        assertEquals(String.valueOf(id), run("SELECT COUNT(*) FROM t"));
+    }
+
+    @Test
     void unreachablePlaceIsReportedAndTheLogCatchesUp() throws Exception {
         Path away = Files.move(backups, folder.resolve("away"));
         run("INSERT INTO t VALUES 2");
@@ -246,6 +263,7 @@ class LogOfChangesTest {
 
     @Test
     void lostLastFileCausesABackup() throws Exception {
+        awaitFiles(".changes", 1);
         run("INSERT INTO t VALUES 2, 3, 4");
         shop.close();
         Files.delete(files(".changes").get(files(".changes").size() - 1));

@@ -125,10 +125,10 @@ final class ScheduledDatabase {
                     && BackupDirectory.reaches(survey.members(), state.backupMs());
             String loss = hasBackup
                     ? checkLog(schedule, survey)
-                    : "The last backup is damaged, or was removed from " + schedule.directory();
+                    : "The last backup is damaged, or was removed from " + schedule.directory() + ".";
             return loss.isEmpty()
                     ? state.checked(host.checkAtOtherNodes(source.id(), state.backupMs()))
-                    : state.failed(nowMs.getAsLong(), loss + ". The next backup follows within five minutes.");
+                    : state.failed(nowMs.getAsLong(), loss + " The next backup follows within five minutes.");
         } catch (SQLException e) {
             return state.checked(e.getMessage());
         }
@@ -141,8 +141,12 @@ final class ScheduledDatabase {
         }
         StoredLog.Stretch stored = BackupErrors.converted(
                 schedule.directory(), () -> new StoredLog(survey.place()).after(survey.newest()));
+        if (stored.missing() != null) {
+            // The next check repeats the report if another process has changed the state in between.
+            return stored.missing().getMessage();
+        }
         logCheckedMs = nowMs.getAsLong();
-        return stored.missing() == null ? "" : stored.missing().getMessage().replaceFirst("\\.$", "");
+        return "";
     }
 
     private void recordCheck(ScheduleState before, ScheduleState after) {
