@@ -2,6 +2,7 @@ package org.flotilladb.engine.factory;
 
 import java.sql.SQLException;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import org.flotilladb.engine.backup.BackupInfo;
@@ -72,6 +73,11 @@ public final class StoredBackups {
     /** Whether a text has the form of a result of {@code FLOTILLA_POSITION()}. */
     public static boolean isPosition(String text) {
         return Moments.isPosition(text);
+    }
+
+    /** Reads a time, by default in the zone of this process, or an age. */
+    public static Instant time(String text) throws SQLException {
+        return Instant.ofEpochMilli(Moments.timeMs(text, ZoneId.systemDefault(), System.currentTimeMillis()));
     }
 
     /** Like {@link #verify}, for the state at a position that the log has. */

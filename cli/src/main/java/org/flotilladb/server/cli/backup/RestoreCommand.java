@@ -3,13 +3,7 @@ package org.flotilladb.server.cli.backup;
 import java.io.File;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
-import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
-import java.time.temporal.TemporalAccessor;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -55,7 +49,7 @@ public final class RestoreCommand implements Callable<Integer> {
             paramLabel = "TIME",
             description = {
                 "Use the newest state up to this time: '2027-01-31 09:54:30', or 2027-01-31T09:54:30Z for UTC.",
-                "With a log of changes, also a result of FLOTILLA_POSITION()."
+                "Also an age such as 10min, and with a log of changes a result of FLOTILLA_POSITION()."
             })
     private String at;
 
@@ -199,17 +193,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
     private static Instant time(String text) {
         try {
-            // SQL prints an offset of whole hours without its minutes.
-            String iso = text.strip().replace(' ', 'T').replaceFirst("[+-]\\d\\d$", "$0:00");
-            TemporalAccessor time =
-                    DateTimeFormatter.ISO_DATE_TIME.parseBest(iso, OffsetDateTime::from, LocalDateTime::from);
-            return time instanceof LocalDateTime local
-                    ? local.atZone(ZoneId.systemDefault()).toInstant()
-                    : Instant.from(time);
-        } catch (DateTimeParseException e) {
+            // Java prints the name of a zone after its offset.
+            return StoredBackups.time(text.replaceFirst("([Z\\d])\\[[^]]+] *$", "$1"));
+        } catch (SQLException e) {
             throw new UsageException(
-                    "--at wants a time such as '2027-01-31 02:00' or 2027-01-31T02:00:00Z, or a position, but got '"
-                            + text + "'");
+                    "--at wants a time such as '2027-01-31 02:00' or 2027-01-31T02:00:00Z, an age such as 10min, or a position,"
+                            + " but got '" + text + "'");
         }
     }
 }

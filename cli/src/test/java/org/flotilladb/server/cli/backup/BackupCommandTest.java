@@ -15,6 +15,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Arrays;
+import java.util.List;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.engine.Progress;
@@ -83,6 +84,9 @@ class BackupCommandTest {
         assertEquals(2, run("restore", backups, "--list").lines().count());
         assertTrue(
                 run("restore", backups, "--verify", "--at", "2999-01-01 00:00").startsWith("Verified "));
+        for (String time : List.of("0ms", "2999-01-01T00:00Z[UTC]", "2999-01-01T00:00:00.5+01:00[Europe/Berlin]")) {
+            assertTrue(run("restore", backups, "--verify", "--at", time).startsWith("Verified "), time);
+        }
 
         String url = "jdbc:flotilla:file:" + folder.resolve("copy");
         assertTrue(run("restore", backups, url).startsWith("Restored the database copy from "));

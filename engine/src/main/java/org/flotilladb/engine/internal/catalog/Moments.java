@@ -109,7 +109,8 @@ public final class Moments {
         return String.valueOf(moment).strip().toLowerCase(Locale.ROOT);
     }
 
-    private static long timeMs(String moment, ZoneId zone, long nowMs) throws SQLException {
+    /** Reads a time or an age. */
+    public static long timeMs(String moment, ZoneId zone, long nowMs) throws SQLException {
         Matcher age = AGE.matcher(plain(moment));
         if (age.matches()) {
             return nowMs - Long.parseLong(age.group(1)) * UNIT_MS.get(age.group(2));
