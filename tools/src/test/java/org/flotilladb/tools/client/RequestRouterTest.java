@@ -1,6 +1,7 @@
 package org.flotilladb.tools.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.Busy;
 import org.flotilladb.proto.DiskFull;
 import org.flotilladb.proto.EntryTooLarge;
@@ -108,6 +110,20 @@ class RequestRouterTest {
         run(answer);
         Route known = cache.find(new byte[] {'k'});
         assertEquals(version, known == null ? 0 : known.region().getEpoch().getRangeVersion());
+    }
+
+    /** The probes and logins of a node have less time than one request to an address that is gone. */
+    @ParameterizedTest
+    @CsvSource({"not-sent", "lost", "timed-out", "no-leader"})
+    void callWithoutTimeForASecondAttemptForgetsItsRoute(String answer) {
+        run("ok");
+        transport.script.add(answer);
+        CompletableFuture<Result> call = router.call(route, RegionRequest.newBuilder(), node.nanoTime() + 1);
+        while (!call.isDone()) {
+            assertTrue(time.step());
+        }
+        assertEquals(FailureKind.UNAVAILABLE, call.join().failure().kind());
+        assertNull(cache.find(new byte[] {'k'}));
     }
 
     @Test

@@ -335,6 +335,8 @@ public final class RequestRouter {
             long askedMs = leastMs < 0 ? mostMs : Math.min(leastMs, mostMs);
             long pauseNs = Math.max(backoff.nextNs(), askedMs * 1_000_000L);
             if (environment.clock().nanoTime() + pauseNs > deadlineNs) {
+                // Otherwise each later call with so little time would again wait for a leader that is gone.
+                cache.forget(route);
                 fail(
                         FailureKind.UNAVAILABLE,
                         "Region " + route.region().getId() + " did not respond in time (" + lastError + ")");
