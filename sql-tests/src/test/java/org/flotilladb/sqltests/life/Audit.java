@@ -52,8 +52,8 @@ final class Audit {
             Connection connection = statement.getConnection();
             connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
             connection.setAutoCommit(false);
-            compareOrders(statement, required);
             compareRuns(numbers(statement, "SELECT run FROM runs"), acknowledgedRun);
+            compareOrders(statement, required);
             require(
                     numbers(statement, "SELECT COUNT(*) FROM products WHERE price = " + price)
                             .equals(List.of((long) PRODUCTS)),
@@ -64,6 +64,7 @@ final class Audit {
             require(
                     versions.size() == version && versions.get(version - 1) == version,
                     "the migrations are " + versions);
+            connection.rollback();
             connection.setAutoCommit(true);
             connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             return null;
@@ -95,6 +96,16 @@ final class Audit {
                 "visits that last",
                 numbers(statement, "SELECT token FROM visits WHERE MOD(token, 2) = 1"),
                 tokens.stream().filter(token -> token % 2 == 1).toList());
+        // A copy reads its rows lazily, here from a view that a subquery reads, too.
+        statement.execute(
+                "INSERT INTO ranking SELECT order_id, amount - (SELECT MIN(amount) FROM large_lines) FROM large_lines");
+        same(
+                "rows that were copied from a view",
+                numbers(statement, "SELECT order_id FROM ranking"),
+                orders.values().stream()
+                        .filter(order -> order.total() > 2)
+                        .map(Ledger.StoredOrder::id)
+                        .toList());
     }
 
     private static void same(String what, List<Long> found, List<Long> expected) {

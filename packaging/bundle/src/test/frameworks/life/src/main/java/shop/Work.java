@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,7 @@ class Work implements SmartLifecycle {
     private final EntityManager entities;
     private final JdbcTemplate jdbc;
     private final TransactionTemplate transactions;
+    private final TransactionTemplate separately;
     private final Random random;
     private ScheduledExecutorService threads;
     private long token;
@@ -33,6 +35,8 @@ class Work implements SmartLifecycle {
         this.entities = entities;
         this.jdbc = jdbc;
         this.transactions = transactions;
+        this.separately = new TransactionTemplate(transactions.getTransactionManager());
+        separately.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
         this.random = new Random(start);
         this.token = start * 1_000_000;
     }
@@ -98,16 +102,20 @@ class Work implements SmartLifecycle {
         });
     }
 
-    /** Like Quartz, it locks a row that it does not change. */
+    /** It locks a row that it does not change. Like Quartz it then works on the same connection, or like Flyway on another one. */
     private void runJob() {
         long run = transactions.execute(status -> {
             jdbc.queryForList("SELECT name FROM scheduler_lock WHERE name = 'runs' FOR UPDATE");
-            long next = jdbc.queryForObject("SELECT COALESCE(MAX(run), 0) + 1 FROM runs", Long.class);
-            LockSupport.parkNanos(JOB_NS);
-            jdbc.update("INSERT INTO runs (run) VALUES (?)", next);
-            return next;
+            return ThreadLocalRandom.current().nextBoolean() ? addRun() : separately.execute(inner -> addRun());
         });
         System.out.println("ran " + run);
+    }
+
+    private long addRun() {
+        long next = jdbc.queryForObject("SELECT COALESCE(MAX(run), 0) + 1 FROM runs", Long.class);
+        LockSupport.parkNanos(JOB_NS);
+        jdbc.update("INSERT INTO runs (run) VALUES (?)", next);
+        return next;
     }
 
     @Override
