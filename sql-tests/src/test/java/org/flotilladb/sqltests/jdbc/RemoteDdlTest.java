@@ -383,6 +383,8 @@ class RemoteDdlTest {
         statement.execute(definition);
         SQLException e = assertThrows(SQLException.class, other::commit);
         assertEquals("40001", e.getSQLState(), e.toString());
+        // Rows in a dropped range stay readable until it is removed.
+        statement.execute("CALL FLOTILLA_COMPACT()");
         assertEquals("1", value(statement, "SELECT id FROM t WHERE v = 'one'"));
     }
 }

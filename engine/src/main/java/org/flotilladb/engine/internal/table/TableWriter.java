@@ -232,8 +232,10 @@ final class TableWriter {
     /** Drops the keys of a table that is being removed. */
     void drop(SessionLocal session) {
         DdlStatement ddl = table.state(session).pass().ddl();
+        // ALTER TABLE drops its empty copy, and fills a second one under the same number.
+        boolean isNew = table.state(session).tableNumbers().made().contains(table.physicalId());
         write(session, () -> {
-            if (ddl != null && ddl.hasGivenUpOnWriters()) {
+            if (ddl != null && ddl.hasGivenUpOnWriters() && !isNew) {
                 // To delete single rows, the commit would have to wait for their locks.
                 KeyRangeRemoval.dropRange(table.transaction(session), table.prefix());
             } else {
