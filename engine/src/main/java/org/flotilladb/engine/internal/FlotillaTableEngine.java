@@ -53,8 +53,12 @@ public final class FlotillaTableEngine implements TableEngine {
                     Long.toString(mirror.state(data.session).tableNumbers().next()));
         }
         long physicalId = number(data.tableEngineParams.get(0));
-        mirror.state(data.session).tableNumbers().tableMade(physicalId);
-        Table table = new KeySpaceTable(data, mirror, physicalId);
+        boolean isMadeAgain = mirror.state(data.session).tableNumbers().tableMade(physicalId);
+        KeySpaceTable table = new KeySpaceTable(data, mirror, physicalId);
+        if (isMadeAgain && table.isDropped(data.session)) {
+            // Its rows would be readable at first, and vanish with the range.
+            throw DbException.getInternalError("table " + physicalId + " is created in a dropped key range");
+        }
         if (!table.getDatabase().isStarting()) {
             DefinitionModes.translateGeneratedColumns(data.session, table);
         }

@@ -25,9 +25,9 @@ public final class TableNumbers {
         dropped.add(physicalId);
     }
 
-    /** Called for each created table. ALTER TABLE drops a copy, and creates it again with the same number. */
-    public void tableMade(long physicalId) {
-        dropped.remove(physicalId);
+    /** Called for each created table. Returns whether it was dropped before, as ALTER TABLE does with its first copy. */
+    public boolean tableMade(long physicalId) {
+        return dropped.remove(physicalId);
     }
 
     /** Allocates the number of a table that this transaction creates. */

@@ -544,7 +544,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     /** Returns whether this transaction has dropped the key range of the table. */
-    boolean isDropped(SessionLocal session) {
+    public boolean isDropped(SessionLocal session) {
         return KeyRangeRemoval.isDropped(transaction(session), prefix);
     }
 
