@@ -17,7 +17,13 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.server.node.NodeOptions;
 import org.flotilladb.server.node.NodeTiming;
@@ -139,6 +145,74 @@ class ServerClusterTablesTest {
         for (int i = 0; value(served).equals(before); i++) {
             assertTrue(i < 2000, "each query takes a timestamp");
             assertEquals("628", value("SELECT SUM(crew) FROM boats WHERE harbor = 7"));
+        }
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void concurrentMergesLoseNoCountBesideSplitsAndTransfers() throws Exception {
+        execute("CREATE TABLE visits (page INT PRIMARY KEY, n INT, id BIGINT GENERATED ALWAYS AS IDENTITY UNIQUE)");
+        AtomicInteger merged = new AtomicInteger();
+        AtomicBoolean ends = new AtomicBoolean();
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<Future<Void>> clients = Stream.of(true, false)
+                    .map(autocommit -> threads.submit(() -> {
+                        mergeVisits(autocommit, merged, ends);
+                        return (Void) null;
+                    }))
+                    .toList();
+            for (int round = 1; round <= 4; round++) {
+                int page = merged.get() * 5 + 15;
+                execute("CALL FLOTILLA_SPLIT('VISITS', " + page + ")");
+                String region = "FROM FLOTILLA.REGIONS WHERE KEY_RANGE LIKE 'PUBLIC.VISITS row " + page + " %'";
+                awaitValue("SELECT COUNT(LEADER) " + region, "1");
+                transferLeader(
+                        value("SELECT REGION_ID " + region),
+                        value("SELECT STORE_ID FROM FLOTILLA.STORES WHERE STORE_ID <> (SELECT LEADER_STORE " + region
+                                + ")"));
+                for (int goal = merged.get() + 4;
+                        merged.get() < goal && clients.stream().noneMatch(Future::isDone); ) {
+                    LockSupport.parkNanos(1_000_000);
+                }
+            }
+            ends.set(true);
+            for (Future<Void> client : clients) {
+                client.get();
+            }
+        } finally {
+            ends.set(true);
+            threads.shutdown();
+        }
+        assertEquals(String.valueOf(30 * merged.get()), value("SELECT SUM(n) FROM visits"));
+        assertEquals(value("SELECT MAX(page) FROM visits"), value("SELECT COUNT(*) FROM visits WHERE id > 0"));
+    }
+
+    /** Each MERGE counts 30 pages. Some are new, and another client may add them at the same time. */
+    private static void mergeVisits(boolean autocommit, AtomicInteger merged, AtomicBoolean ends) throws SQLException {
+        try (Connection client = DriverManager.getConnection("jdbc:flotilla://" + String.join(",", addresses) + "/d");
+                PreparedStatement merge = client.prepareStatement(
+                        "MERGE INTO visits USING SYSTEM_RANGE(?, ?) ON page = x"
+                                + " WHEN MATCHED THEN UPDATE SET n = n + 1 WHEN NOT MATCHED THEN INSERT (page, n) VALUES (x, 1)")) {
+            client.setAutoCommit(autocommit);
+            while (!ends.get()) {
+                int first = merged.get() * 5;
+                merge.setInt(1, first + 1);
+                merge.setInt(2, first + 30);
+                try {
+                    assertEquals(30, merge.executeUpdate());
+                    if (!autocommit) {
+                        client.commit();
+                    }
+                    merged.incrementAndGet();
+                } catch (SQLException e) {
+                    // As in H2, a MERGE fails if another one adds its key first.
+                    assertTrue(List.of("23505", "40001", "HYT00").contains(e.getSQLState()), e::toString);
+                    if (!autocommit) {
+                        client.rollback();
+                    }
+                }
+            }
         }
     }
 

@@ -24,11 +24,11 @@ final class WriteShortcuts {
         this.statement = statement;
     }
 
-    /** Returns null unless the statement writes or locks one table, and a second run could not be noticed. */
+    /** Returns null unless the statement writes or locks rows in a simple way, and a second run could not be noticed. */
     static WriteShortcuts of(StatementDescription statement) {
         boolean isPlain = statement.has(Trait.WRITES_PLAINLY)
                 || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
-                || statement.has(Trait.MERGES_PLAINLY)
+                || statement.mergesWithoutCode()
                 || statement.has(Trait.LOCKS_PLAINLY);
         boolean isRepeatable = isPlain
                 && !statement.runsCode()
@@ -44,7 +44,7 @@ final class WriteShortcuts {
     void allow(SessionState state, SessionLocal session) {
         boolean reliesOnRows = nextReliesOnRows();
         // The source of a MERGE may read rows that no lock confirms.
-        boolean merges = statement.has(Trait.MERGES_PLAINLY);
+        boolean merges = statement.mergesWithoutCode();
         if (!merges && (statement.kind() != Kind.QUERY || !session.isLazyQueryExecution())) {
             state.takeTimestamp(reliesOnRows ? Timestamp.LATE : Timestamp.AT_ACCESS);
         }
