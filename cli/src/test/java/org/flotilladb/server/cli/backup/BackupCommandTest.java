@@ -84,7 +84,8 @@ class BackupCommandTest {
         assertEquals(2, run("restore", backups, "--list").lines().count());
         assertTrue(
                 run("restore", backups, "--verify", "--at", "2999-01-01 00:00").startsWith("Verified "));
-        for (String time : List.of("0ms", "2999-01-01T00:00Z[UTC]", "2999-01-01T00:00:00.5+01:00[Europe/Berlin]")) {
+        for (String time :
+                List.of("0ms", "2999-01-01", "2999-01-01T00:00Z[UTC]", "2999-01-01T00:00:00.5+01:00[Europe/Berlin]")) {
             assertTrue(run("restore", backups, "--verify", "--at", time).startsWith("Verified "), time);
         }
 
