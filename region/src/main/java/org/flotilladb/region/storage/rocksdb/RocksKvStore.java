@@ -133,8 +133,11 @@ public final class RocksKvStore implements KvStore {
                     .setDisableAutoCompactions(!compacts)
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.LOCK) {
-                // Each flush of a large commit reaches back to its primary, and is merged with the whole next level.
-                columns.setMaxBytesForLevelBase(writeBufferBytes(family)).setTargetFileSizeBase(LOCK_FILE_BYTES);
+                // Each flush of a large commit reaches back to its primary, and so overlaps all earlier locks. A small
+                // first level and small compactions keep it from being merged with them again and again.
+                columns.setMaxBytesForLevelBase(LOCK_FILE_BYTES)
+                        .setTargetFileSizeBase(LOCK_FILE_BYTES)
+                        .setMaxCompactionBytes(2 * LOCK_FILE_BYTES);
             }
             descriptors.add(
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
