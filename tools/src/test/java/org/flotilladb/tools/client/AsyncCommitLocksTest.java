@@ -147,6 +147,29 @@ class AsyncCommitLocksTest {
     }
 
     @Test
+    void readerResolvesALockWhileANewLeaderPassesThoseOfALargeCommit() {
+        long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
+        PrewriteRequest.Builder large = PrewriteRequest.newBuilder()
+                .setPrimary(key("p0"))
+                .setStartTs(timestamp())
+                .setTtlMs(TTL_MS);
+        for (int i = 0; i < 45_000; i++) {
+            large.addMutations(Mutation.newBuilder().setKey(key("p" + i)).setValue(key("new")));
+        }
+        cluster.send("p", RegionRequest.newBuilder().setPrewrite(large));
+        cluster.done(other.split(bytes("n")));
+        cluster.run(1000);
+
+        ResolveLockRequest.Builder resolve = ResolveLockRequest.newBuilder()
+                .setStartTs(startTs)
+                .setCommitTs(commitTs)
+                .addKeys(key("z"));
+        assertTrue(cluster.send("z", RegionRequest.newBuilder().setResolveLock(resolve))
+                .hasResolveLock());
+        assertEquals(CheckStatusResponse.State.COMMITTED, status("z", 0).getState());
+    }
+
+    @Test
     void versionOnSecondaryCommitsThePrimary() {
         long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
         CommitRequest.Builder commit =

@@ -89,7 +89,9 @@ public final class CommandExecutor {
             return;
         }
         boolean isRead = request.hasGet() || request.hasBatchGet() || request.hasScan() || request.hasChanges();
-        if (!isRead && !txn.loadLockCopies()) {
+        // Readers also send these. They concern only stored locks, and a copy that they leave behind expires.
+        boolean servesRead = request.hasCheckStatus() || request.hasResolveLock();
+        if (!isRead && !servesRead && !txn.loadLockCopies()) {
             command.answer.accept(
                     RegionErrors.notReady("the leader of Region " + txn.region().getId() + " still reads its locks"));
             return;
