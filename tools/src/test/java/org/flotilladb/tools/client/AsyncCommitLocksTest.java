@@ -148,25 +148,24 @@ class AsyncCommitLocksTest {
 
     @Test
     void readerResolvesALockWhileANewLeaderPassesThoseOfALargeCommit() {
-        long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
         PrewriteRequest.Builder large = PrewriteRequest.newBuilder()
-                .setPrimary(key("p0"))
-                .setStartTs(timestamp())
+                .setPrimary(key("p10000"))
+                .setStartTs(startTs)
                 .setTtlMs(TTL_MS);
-        for (int i = 0; i < 45_000; i++) {
+        for (int i = 10_000; i < 55_000; i++) {
             large.addMutations(Mutation.newBuilder().setKey(key("p" + i)).setValue(key("new")));
         }
         cluster.send("p", RegionRequest.newBuilder().setPrewrite(large));
         cluster.done(other.split(bytes("n")));
         cluster.run(1000);
 
-        ResolveLockRequest.Builder resolve = ResolveLockRequest.newBuilder()
-                .setStartTs(startTs)
-                .setCommitTs(commitTs)
-                .addKeys(key("z"));
-        assertTrue(cluster.send("z", RegionRequest.newBuilder().setResolveLock(resolve))
+        ResolveLockRequest.Builder resolve =
+                ResolveLockRequest.newBuilder().setStartTs(startTs).addKeys(key("p10000"));
+        assertTrue(cluster.send("p", RegionRequest.newBuilder().setResolveLock(resolve))
                 .hasResolveLock());
-        assertEquals(CheckStatusResponse.State.COMMITTED, status("z", 0).getState());
+        assertEquals(CheckStatusResponse.State.ROLLED_BACK, status("p10000", 0).getState());
+        RegionRequest.Builder write = RegionRequest.newBuilder().setPrewrite(request("p"));
+        assertTrue(cluster.send("p", write).hasError(), "a write waits for the copies of row locks");
     }
 
     @Test
