@@ -1,5 +1,6 @@
 package org.flotilladb.region.store;
 
+import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.common.CommitSettings;
@@ -23,6 +24,9 @@ final class LogSyncer {
     /** Beside a longer fsync, a thread switch is too small to save. The messages of other nodes must not wait that long. */
     private static final long MAX_PEER_SYNC_NS = 5_000_000L;
 
+    /** A request with so many keys may be a part of a large commit, whose sender could prepare the next part during the fsync. */
+    private static final int LARGE_REQUEST_KEYS = 512;
+
     private static final int MAX_COUNTED_ENTRIES = 8;
     private static final int MAX_COUNTED_LOCKS = 4 * MAX_COUNTED_ENTRIES;
     private static final int MEAN_PARTS = 16;
@@ -44,6 +48,9 @@ final class LogSyncer {
     private double meanLocks;
     /** Whether a leader on this Store has written entries since the last tick. */
     private boolean hasLed;
+
+    /** Whether such a request has come since the last tick. */
+    private boolean hasLargeRequest;
 
     /** The first failed fsync. A later one may report success although the data is lost. Guarded by this. */
     private StorageException failure;
@@ -72,8 +79,12 @@ final class LogSyncer {
         return requested > synced;
     }
 
-    void countLockRequest() {
-        locks = Math.min(locks + 1, MAX_COUNTED_LOCKS);
+    void count(RegionRequest command) {
+        if (command.hasLockKeys()) {
+            locks = Math.min(locks + 1, MAX_COUNTED_LOCKS);
+        }
+        hasLargeRequest |=
+                command.getPrewrite().getMutationsCount() + command.getCommit().getKeysCount() >= LARGE_REQUEST_KEYS;
     }
 
     /** Writes a batch that needs no fsync. */
@@ -94,8 +105,11 @@ final class LogSyncer {
         meanLocks += (locks - meanLocks) / MEAN_PARTS;
         locks = 0;
         // A transaction would wait for an fsync with each of its locks, while it holds the earlier ones.
-        boolean staysInLoop =
-                settings.savesSwitches() && hasLed && meanEntries > BUSY_ENTRIES && meanLocks < meanEntries;
+        boolean staysInLoop = settings.savesSwitches()
+                && !hasLargeRequest
+                && hasLed
+                && meanEntries > BUSY_ENTRIES
+                && meanLocks < meanEntries;
         loop.excludeCallers(staysInLoop);
         if (later && !staysInLoop && settings.syncThreads() != null) {
             write(batch);
@@ -119,7 +133,7 @@ final class LogSyncer {
         requested = batch;
         syncTicks = 0;
         Runnable sync = () -> syncOutsideLoop(batch);
-        if (hasMoreWork || !callerMaySync() || !loop.leaveToCaller(sync)) {
+        if (hasMoreWork || hasLargeRequest || !callerMaySync() || !loop.leaveToCaller(sync)) {
             settings.syncThreads().execute(sync);
         }
     }
@@ -159,6 +173,7 @@ final class LogSyncer {
         }
         writtenAtTick = written;
         hasLed = false;
+        hasLargeRequest = false;
         if (isSyncing() && ++syncTicks > MAX_SYNC_TICKS) {
             syncNow();
         }

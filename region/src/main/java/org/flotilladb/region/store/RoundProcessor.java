@@ -78,9 +78,7 @@ final class RoundProcessor {
 
     /** Counts a command, and answers the commits without a log entry. */
     void finishCommand(RegionRequest command) {
-        if (command.hasLockKeys()) {
-            syncer.countLockRequest();
-        }
+        syncer.count(command);
         regions.answerUnlogged();
     }
 

@@ -106,6 +106,26 @@ class LogSyncTest {
     }
 
     @Test
+    void largeCommitSyncsOutsideTheLoopOfABusyStore() {
+        open(CommitSettings.syncedByCallerOr(syncs, 2));
+        for (int round = 0; round < 20; round++) {
+            List.of("a", "b", "c", "d", "e", "f").forEach(this::write);
+            syncs.runAll();
+            tasks.runAll();
+        }
+        Transaction large = client.begin(true);
+        for (int i = 0; i < 1000; i++) {
+            large.put(bytes("k" + i), bytes("1"));
+        }
+        CompletableFuture<Void> commit = large.commit();
+        tasks.runAll();
+        assertFalse(commit.isDone());
+
+        syncs.runAll();
+        result(commit);
+    }
+
+    @Test
     void busyStoreSyncsOutsideItsLoopWhileTransactionsRequestLocks() {
         open(CommitSettings.syncedBy(syncs, 2));
         List<String> keys = List.of("a", "b", "c", "d", "e", "f");
