@@ -38,7 +38,14 @@ public final class LargeTransactionFigure {
         try {
             LargeTransactionFigure figure = new LargeTransactionFigure(directory, rows);
             switch (args.length > 1 ? args[1] : "file") {
-                case "file" -> figure.besideH2();
+                case "file" -> {
+                    if (args.length > 2) {
+                        Step step = Step.valueOf(args[2]);
+                        figure.besideH2(Checks.NONE, List.of(Step.INSERT, step), List.of(step));
+                    } else {
+                        figure.besideH2(Checks.ALL, STATEMENTS, STATEMENTS);
+                    }
+                }
                 case "batches" ->
                     figure.run(figure.fileUrl(), Checks.NONE, List.of(Step.INSERT, Step.UPDATE, Step.BATCHES));
                 case "cluster" ->
@@ -70,10 +77,11 @@ public final class LargeTransactionFigure {
         }
     }
 
-    private void besideH2() throws Exception {
-        List<String> ours = run(fileUrl(), Checks.ALL, STATEMENTS);
+    /** H2 always runs without checks, and so without a reader beside its commit. */
+    private void besideH2(Checks checks, List<Step> steps, List<Step> compared) throws Exception {
+        List<String> ours = run(fileUrl(), checks, steps);
         run("jdbc:h2:" + directory.resolve("loaded"), Checks.NONE, List.of(Step.LOAD));
-        for (Step step : STATEMENTS) {
+        for (Step step : compared) {
             Path file = directory.resolve(step + ".mv.db");
             if (step != Step.INSERT) {
                 Files.copy(directory.resolve("loaded.mv.db"), file, StandardCopyOption.REPLACE_EXISTING);
