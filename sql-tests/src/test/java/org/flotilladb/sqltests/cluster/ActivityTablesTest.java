@@ -251,11 +251,14 @@ class ActivityTablesTest {
             idOf(session, observer);
         }
         String totals =
-                "SELECT CONCAT_WS('|', KIND, CALLS, ROW_COUNT, REQUESTS > 0, TOTAL_MS >= MAX_MS, PLAN LIKE '%ACCOUNTS%' AND PLAN NOT LIKE '%''%') FROM FLOTILLA.STATEMENTS WHERE STATEMENT = ";
+                "SELECT CONCAT_WS('|', KIND, CALLS, ROW_COUNT, TOTAL_MS >= MAX_MS, PLAN LIKE '%ACCOUNTS%' AND PLAN NOT LIKE '%''%') FROM FLOTILLA.STATEMENTS WHERE STATEMENT = ";
         assertEquals(
-                "QUERY|2|4|TRUE|TRUE|TRUE",
+                "QUERY|2|4|TRUE|TRUE",
                 value(observer, totals + "'SELECT balance FROM accounts WHERE code IN (?, ...)'"));
-        assertEquals("UPDATE|2|4|TRUE|TRUE|TRUE", value(observer, totals + "'UPDATE accounts SET balance = ?'"));
+        assertEquals("UPDATE|2|4|TRUE|TRUE", value(observer, totals + "'UPDATE accounts SET balance = ?'"));
+        // Each commit counts. A read does not, if its response has come before its thread began to wait.
+        assertEquals(
+                "TRUE", value(observer, "SELECT REQUESTS >= CALLS FROM FLOTILLA.STATEMENTS WHERE KIND = 'UPDATE'"));
         assertEquals("3", value(observer, "SELECT COUNT(*) FROM FLOTILLA.STATEMENTS"));
         assertEquals(
                 "3|5", value(observer, "SELECT COUNT(*) || '|' || SUM(CALLS) FROM FLOTILLA.INSTANCES WHERE ANSWERS"));
