@@ -101,7 +101,7 @@ final class StatementRunner {
     <T> T run(String sql, Known known, SqlWork<T> work, boolean commits) throws SQLException {
         StatementDescription statement = known.description();
         // In some modes the last identity is that of the last inserted row, whose key may not be checked yet.
-        boolean merges = statement.mergesWithoutCode();
+        boolean merges = statement.has(Trait.MERGES_PLAINLY) && !statement.runsCode();
         boolean setsIdentity = (merges || statement.has(Trait.ONLY_INSERTS))
                 && connection.session().getMode().takeInsertedIdentity;
         boolean usesValues = setsIdentity

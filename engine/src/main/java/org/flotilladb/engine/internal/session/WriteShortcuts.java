@@ -28,7 +28,7 @@ final class WriteShortcuts {
     static WriteShortcuts of(StatementDescription statement) {
         boolean isPlain = statement.has(Trait.WRITES_PLAINLY)
                 || (statement.has(Trait.ONLY_INSERTS) && !statement.has(Trait.COPIES_ROWS))
-                || statement.mergesWithoutCode()
+                || statement.has(Trait.MERGES_PLAINLY)
                 || statement.has(Trait.LOCKS_PLAINLY);
         boolean isRepeatable = isPlain
                 && !statement.runsCode()
@@ -44,7 +44,7 @@ final class WriteShortcuts {
     void allow(SessionState state, SessionLocal session) {
         boolean reliesOnRows = nextReliesOnRows();
         // The source of a MERGE may read rows that no lock confirms.
-        boolean merges = statement.mergesWithoutCode();
+        boolean merges = statement.has(Trait.MERGES_PLAINLY);
         if (!merges && (statement.kind() != Kind.QUERY || !session.isLazyQueryExecution())) {
             state.takeTimestamp(reliesOnRows ? Timestamp.LATE : Timestamp.AT_ACCESS);
         }

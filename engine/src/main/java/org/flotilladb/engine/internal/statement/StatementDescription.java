@@ -135,11 +135,6 @@ public record StatementDescription(
         return has(Trait.WRITES_PLAINLY) && !runsCode();
     }
 
-    /** Returns whether the statement is a MERGE ... USING whose order of locks and checks nothing could notice. */
-    public boolean mergesWithoutCode() {
-        return has(Trait.MERGES_PLAINLY) && !runsCode();
-    }
-
     /** Returns whether the text is one query that runs no other statements and has no effects. */
     public boolean onlyReads() {
         return kind == Kind.QUERY && effect() == null && !has(Trait.PASSES_CONNECTION);
