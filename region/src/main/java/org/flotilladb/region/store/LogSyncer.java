@@ -49,7 +49,7 @@ final class LogSyncer {
     /** Whether a leader on this Store has written entries since the last tick. */
     private boolean hasLed;
 
-    /** Whether such a request has come since the last tick. */
+    /** Whether a request with {@link #LARGE_REQUEST_KEYS} or more has come since the last tick. */
     private boolean hasLargeRequest;
 
     /** The first failed fsync. A later one may report success although the data is lost. Guarded by this. */
