@@ -1,8 +1,11 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.zip.CRC32C;
 
 /**
  * Latches on the keys of proposed entries, held from the checks until the effects of the entry are visible. The loop
@@ -12,28 +15,60 @@ public final class KeyLatches {
     /** The commit timestamp of an entry that no read has to wait for. */
     static final long INVISIBLE = Long.MAX_VALUE;
 
+    /** A hash table never shrinks, so it is replaced once it has had a proposal with more keys. */
+    private static final int KEPT_TABLE_KEYS = 64;
+
     /** The hold of one proposal, shared by all its keys. */
     static final class Hold {
         final long startTs;
+        final boolean concernsReads;
         /** The commit timestamp of a one-phase commit; 0 until it is chosen, so that every read waits. */
         volatile long commitTs;
 
         Hold(long startTs, long commitTs) {
             this.startTs = startTs;
             this.commitTs = commitTs;
+            this.concernsReads = commitTs != INVISIBLE;
         }
     }
 
-    private record Latch(Hold exclusive, int shared) {
-        boolean hides(long readTs, long ownStartTs) {
-            return exclusive != null && exclusive.commitTs <= readTs && exclusive.startTs != ownStartTs;
+    private record Latch(Hold exclusive, int shared) {}
+
+    /** Comparable, so that keys with one hash code cost no linear search. */
+    private static final class Key implements Comparable<Key> {
+        private final byte[] bytes;
+
+        Key(byte[] bytes) {
+            this.bytes = bytes;
+        }
+
+        /** {@link Arrays#hashCode} would give eight consecutive row keys one code. */
+        @Override
+        public int hashCode() {
+            CRC32C checksum = new CRC32C();
+            checksum.update(bytes);
+            return (int) checksum.getValue();
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key key && Arrays.equals(bytes, key.bytes);
+        }
+
+        @Override
+        public int compareTo(Key other) {
+            return Arrays.compareUnsigned(bytes, other.bytes);
         }
     }
 
-    private final ConcurrentSkipListMap<byte[], Latch> held = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    /** All latches. Only the loop uses them. */
+    private Map<Key, Latch> held = new HashMap<>();
+
+    /** The latches for which a read may have to wait. Only they need an order, which the many of a large commit do not pay for. */
+    private final ConcurrentSkipListMap<byte[], Hold> forReads = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
     private Latch find(byte[] key) {
-        return held.isEmpty() ? null : held.get(key);
+        return held.isEmpty() ? null : held.get(new Key(key));
     }
 
     /** Whether an entry that needs the key, exclusively or shared, must wait. */
@@ -57,7 +92,10 @@ public final class KeyLatches {
     }
 
     private void acquire(byte[] key, Hold hold, boolean shared) {
-        Latch latch = held.putIfAbsent(key, shared ? new Latch(null, 1) : new Latch(hold, 0));
+        Latch latch = held.putIfAbsent(new Key(key), shared ? new Latch(null, 1) : new Latch(hold, 0));
+        if (latch == null && !shared && hold.concernsReads) {
+            forReads.put(key, hold);
+        }
         if (latch == null || latch.exclusive == hold) {
             return;
         }
@@ -65,16 +103,22 @@ public final class KeyLatches {
             throw new IllegalStateException(
                     "the key is already latched; requested by the transaction with start_ts " + hold.startTs);
         }
-        held.put(key, new Latch(null, latch.shared + 1));
+        held.put(new Key(key), new Latch(null, latch.shared + 1));
     }
 
     void release(List<LatchedKey> keys) {
-        keys.forEach(key -> release(key.key(), key.shared()));
+        keys.forEach(key -> release(new Key(key.key()), key.shared()));
+        if (keys.size() > KEPT_TABLE_KEYS && held.isEmpty()) {
+            held = new HashMap<>();
+        }
     }
 
-    private void release(byte[] key, boolean shared) {
+    private void release(Key key, boolean shared) {
         if (!shared) {
-            held.remove(key);
+            Latch ended = held.remove(key);
+            if (ended != null && ended.exclusive != null && ended.exclusive.concernsReads) {
+                forReads.remove(key.bytes);
+            }
             return;
         }
         Latch latch = held.get(key);
@@ -92,8 +136,8 @@ public final class KeyLatches {
      * first.
      */
     public boolean hides(byte[] key, long readTs) {
-        Latch latch = find(key);
-        return latch != null && latch.exclusive != null && latch.exclusive.commitTs <= readTs;
+        Hold hold = forReads.isEmpty() ? null : forReads.get(key);
+        return hold != null && hold.commitTs <= readTs;
     }
 
     /** The first key in {@code [start, end)} for which a read at this timestamp must wait, or null. Any thread. */
@@ -107,9 +151,9 @@ public final class KeyLatches {
      */
     public byte[] firstHiding(byte[] start, byte[] end, long readTs, long ownStartTs) {
         byte[] bound = end == null || end.length == 0 ? null : end;
-        if (!held.isEmpty()) {
-            for (var entry : (bound == null ? held.tailMap(start) : held.subMap(start, bound)).entrySet()) {
-                if (entry.getValue().hides(readTs, ownStartTs)) {
+        if (!forReads.isEmpty()) {
+            for (var entry : (bound == null ? forReads.tailMap(start) : forReads.subMap(start, bound)).entrySet()) {
+                if (entry.getValue().commitTs <= readTs && entry.getValue().startTs != ownStartTs) {
                     return entry.getKey();
                 }
             }
@@ -118,6 +162,7 @@ public final class KeyLatches {
     }
 
     void clear() {
-        held.clear();
+        held = new HashMap<>();
+        forReads.clear();
     }
 }

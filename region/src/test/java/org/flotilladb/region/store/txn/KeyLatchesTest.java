@@ -39,7 +39,8 @@ class KeyLatchesTest {
                 if (random.nextInt(10) == 0) {
                     Collections.shuffle(keys, random);
                 }
-                KeyLatches.Hold hold = new KeyLatches.Hold(step, random.nextInt(100));
+                long commitTs = random.nextBoolean() ? KeyLatches.INVISIBLE : random.nextInt(100);
+                KeyLatches.Hold hold = new KeyLatches.Hold(step, commitTs);
                 latches.acquire(keys, hold);
                 keys.forEach(each -> model.put(number(each.key()), hold));
                 proposals.add(keys);
@@ -86,6 +87,7 @@ class KeyLatchesTest {
         latches.clear();
 
         assertFalse(latches.holds(key(5)));
+        assertFalse(latches.hides(key(5), 1));
     }
 
     private static List<LatchedKey> exclusive(IntStream numbers) {
