@@ -198,8 +198,10 @@ public final class TransactionCommitter {
 
     /** The keys in the Region of the primary get no locks, which saves two of the three writes for each of them. */
     private CompletableFuture<Void> bulk(Map<Route, List<Mutation>> groups) {
+        // A split or merge during the grouping leaves a stale route, whose range does not tell which keys it has got.
         Route last = groups.keySet().stream()
-                .filter(route -> route.contains(primary.toByteArray()))
+                .filter(route ->
+                        groups.get(route).stream().map(Mutation::getKey).anyMatch(primary::equals))
                 .findFirst()
                 .orElseThrow();
         List<Mutation> others = new ArrayList<>();
