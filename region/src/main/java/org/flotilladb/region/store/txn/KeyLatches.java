@@ -1,7 +1,7 @@
 package org.flotilladb.region.store.txn;
 
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -62,7 +62,7 @@ public final class KeyLatches {
     }
 
     /** All latches. Only the loop uses them. */
-    private Map<Key, Latch> held = new HashMap<>();
+    private Map<Key, Latch> held = new LinkedHashMap<>();
 
     /** The latches for which a read may have to wait. Only they need an order, which the many of a large commit do not pay for. */
     private final ConcurrentSkipListMap<byte[], Hold> forReads = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -109,7 +109,7 @@ public final class KeyLatches {
     void release(List<LatchedKey> keys) {
         keys.forEach(key -> release(new Key(key.key()), key.shared()));
         if (keys.size() > KEPT_TABLE_KEYS && held.isEmpty()) {
-            held = new HashMap<>();
+            held = new LinkedHashMap<>();
         }
     }
 
@@ -162,7 +162,7 @@ public final class KeyLatches {
     }
 
     void clear() {
-        held = new HashMap<>();
+        held = new LinkedHashMap<>();
         forReads.clear();
     }
 }
