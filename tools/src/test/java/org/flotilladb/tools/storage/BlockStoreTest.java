@@ -408,6 +408,18 @@ class BlockStoreTest {
         assertEquals(0, accesses);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, false"})
+    void onlyReaderOfAdjacentKeysGetsTheirNeighborsWithoutRoom(int step, boolean getsNeighbors) {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 20_000, WriteRecord.put(1, VALUE));
+        IntStream.range(8000, 20_000).forEach(number -> store.prefetch(key(number), KeySpan.ALL));
+        IntStream.range(0, 10).forEach(each -> assertArrayEquals(VALUE, get(6400 + each * step)));
+        accesses = 0;
+        assertArrayEquals(VALUE, get(6440));
+        assertEquals(getsNeighbors, accesses == 0);
+    }
+
     @Test
     void idleBlocksMakeRoomForAnotherTable() {
         open(false, new BlockMemory(200 << 10));

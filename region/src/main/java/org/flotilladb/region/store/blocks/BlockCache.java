@@ -2,6 +2,7 @@ package org.flotilladb.region.store.blocks;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -36,6 +37,9 @@ final class BlockCache {
 
     private static final int MISSED_KEYS_BITS = 14;
 
+    /** A block of neighbors costs about as much as so many seeks. */
+    private static final int MIN_MISSED_NEIGHBORS = 7;
+
     private final BlockSettings settings;
     private final boolean keepsLiveRows;
     private final FailPoints failPoints;
@@ -58,6 +62,11 @@ final class BlockCache {
 
     /** The hashes of keys that were missing while there was no room. Races only change which keys are loaded. */
     private int @Nullable [] missedKeys;
+
+    /** The last key that was missing, and how many of its neighbors were missing just before. Races have the same effect. */
+    private byte[] lastMissed = BlockRow.NONE;
+
+    private int missedNeighbors;
 
     private boolean closed;
     private volatile long sizeBytes;
@@ -153,6 +162,19 @@ final class BlockCache {
         boolean isKnown = hashes[at] == hash;
         hashes[at] = hash;
         return isKnown;
+    }
+
+    /** Notes that a key is missing. Returns whether a reader passes its table in key order, as a join or a MERGE often does. */
+    boolean missesInOrder(byte[] key) {
+        byte[] before = lastMissed;
+        lastMissed = key;
+        int last = key.length - 1;
+        boolean follows = last >= 0
+                && before.length == key.length
+                && Arrays.mismatch(before, key) == last
+                && key[last] == (byte) (before[last] + 1);
+        missedNeighbors = follows ? missedNeighbors + 1 : 0;
+        return missedNeighbors >= MIN_MISSED_NEIGHBORS;
     }
 
     long sizeBytes() {

@@ -93,14 +93,14 @@ public final class BlockStore implements KvStore {
      */
     public void prefetch(byte[] key, KeySpan region) {
         if (cache.at(key) == null && !filters.lacks(key, visibleBatch)) {
-            load(key, region, stored, visibleBatch);
+            load(key, cache.hasRoom(), region, stored, visibleBatch);
         }
     }
 
-    /** While there is room, the keys that differ only in their last bits come with a key. */
-    RowBlock load(byte[] key, KeySpan region, KvReader rows, long batch) {
+    /** The neighbors of a key differ from it only in their last bits. */
+    RowBlock load(byte[] key, boolean withNeighbors, KeySpan region, KvReader rows, long batch) {
         RowBlock block = null;
-        if (key.length > 0 && cache.hasRoom()) {
+        if (key.length > 0 && withNeighbors) {
             KeySpan near = neighbors(key).within(region);
             KeySpan after = cache.gap(new KeySpan(key, near.end()), false);
             KeySpan before = cache.gap(new KeySpan(near.start(), KeySpan.of(key).end()), true);

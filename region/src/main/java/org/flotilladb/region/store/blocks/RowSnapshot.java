@@ -46,10 +46,11 @@ public final class RowSnapshot implements AutoCloseable {
             if (store.filters.lacks(key, batch) && stored.get(Family.LOCK, MvccKeys.prefix(key)) == null) {
                 return observed(key, readTs, bypass, Read.ABSENT);
             }
-            if (!store.cache.hasRoom() && !store.cache.missesAgain(key)) {
+            boolean wantsNeighbors = store.cache.hasRoom() || store.cache.missesInOrder(key);
+            if (!wantsNeighbors && !store.cache.missesAgain(key)) {
                 return seek(key, readTs, bypass);
             }
-            block = store.load(key, region, stored, batch);
+            block = store.load(key, wantsNeighbors, region, stored, batch);
         }
         last = block;
         int row = block.find(key);
