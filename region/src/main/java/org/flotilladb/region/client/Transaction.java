@@ -787,6 +787,7 @@ public final class Transaction {
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }
+        buffer.beginCommit();
         CompletableFuture<List<Long>> guards = guardsForCommit(thread);
         return guards.thenCompose(known -> timestampsForCommit())
                 .whenComplete((ts, failure) -> {

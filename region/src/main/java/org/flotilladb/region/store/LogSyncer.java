@@ -24,7 +24,7 @@ final class LogSyncer {
     /** Beside a longer fsync, a thread switch is too small to save. The messages of other nodes must not wait that long. */
     private static final long MAX_PEER_SYNC_NS = 5_000_000L;
 
-    /** A request with so many keys may be a part of a large commit, whose sender could prepare the next part during the fsync. */
+    /** A request with so many keys may be a part of a large commit, whose sender could prepare the next part meanwhile. */
     private static final int LARGE_REQUEST_KEYS = 512;
 
     private static final int MAX_COUNTED_ENTRIES = 8;
@@ -110,7 +110,7 @@ final class LogSyncer {
                 && hasLed
                 && meanEntries > BUSY_ENTRIES
                 && meanLocks < meanEntries;
-        loop.excludeCallers(staysInLoop);
+        loop.excludeCallers(staysInLoop || hasLargeRequest);
         if (later && !staysInLoop && settings.syncThreads() != null) {
             write(batch);
         } else {

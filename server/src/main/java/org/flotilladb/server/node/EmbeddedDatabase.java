@@ -19,6 +19,7 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.placement.PlacementGroup;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LogStore;
@@ -203,7 +204,8 @@ final class EmbeddedDatabase {
         LocalNode local = addresses.size() == 1 ? stores.firstEntry().getValue() : null;
         client = new TransactionClient(
                 ClientSettings.of(addresses),
-                new ClientEnvironment(clock, scheduler, SeededRandom.fromSystem(), transport, local));
+                new ClientEnvironment(
+                        clock, scheduler, SeededRandom.fromSystem(), transport, local, FailPoints.OFF, syncs));
         client.named("this process");
         RegionKeySpace.Location location =
                 path == null ? RegionKeySpace.Location.MEMORY : RegionKeySpace.Location.DIRECTORY;

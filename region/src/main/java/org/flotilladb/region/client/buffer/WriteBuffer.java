@@ -363,6 +363,11 @@ public final class WriteBuffer {
 
     // ---- the commit ------------------------------------------------------------------------------------------------
 
+    /** Frees the memory that only speeds up searches for single keys. The commit reads its keys in order, and needs the heap. */
+    public void beginCommit() {
+        history.dropFilters();
+    }
+
     /** Marks the transaction of a DDL statement, which does not use an async commit. */
     public void markCatalogChange() {
         changesCatalog = true;

@@ -40,9 +40,11 @@ final class WriteFile {
 
     private final TemporaryFile file;
     private final TemporarySpace space;
-    private final KeyBloomFilter filter;
     private final List<Block> blocks = new ArrayList<>();
     private final List<CachedBlock> cache = new ArrayList<>();
+
+    /** Null after {@link #dropFilter}. */
+    private KeyBloomFilter filter;
 
     private long count;
     private long heapBytes;
@@ -171,7 +173,7 @@ final class WriteFile {
 
     /** The newest write of a key, or null. */
     BufferedWrite find(byte[] key, long hash) {
-        return filter.mayContain(hash)
+        return filter == null || filter.mayContain(hash)
                 ? scan(new ScanBounds(key, Arrays.copyOf(key, key.length + 1), false), Long.MAX_VALUE)
                         .get()
                 : null;
@@ -225,6 +227,10 @@ final class WriteFile {
             slot = keys.reverse() ? writes.size() - 1 : 0;
             return true;
         }
+    }
+
+    void dropFilter() {
+        filter = null;
     }
 
     long firstPosition() {

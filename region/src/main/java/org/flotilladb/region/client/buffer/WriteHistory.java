@@ -279,6 +279,10 @@ final class WriteHistory {
         fileBytes = next.stream().mapToLong(WriteFile::sizeBytes).sum();
     }
 
+    void dropFilters() {
+        files.forEach(WriteFile::dropFilter);
+    }
+
     /** Removes the files. Reads that need them fail from now on. */
     void close() {
         for (WriteFile file : files) {

@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -156,7 +157,11 @@ final class CommitBatcher {
                         ? parts
                         : new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
                 List<Mutation> part = parts.next();
-                return () -> toRegions(part, 1, deadlineNs, request).thenCompose(done -> partEnded(part.size()));
+                // The thread of a response may run the loop of a Store, which must not wait for the next part to come
+                // from the disk.
+                Executor reader = buffer.isSpilled() ? client.environment().fileThreads()::execute : Runnable::run;
+                return () -> toRegions(part, 1, deadlineNs, request)
+                        .thenRunAsync(() -> sentKeys.addAndGet(part.size()), reader);
             } catch (ClientException unreadable) {
                 return () -> CompletableFuture.failedFuture(unreadable);
             }
@@ -166,15 +171,6 @@ final class CommitBatcher {
     /** How far a commit in several parts has come, or -1 for one in a single request. Each key is sent twice. Any thread. */
     int percentDone() {
         return whole != null ? -1 : (int) Math.min(99, 100 * sentKeys.get() / (2L * buffer.size()));
-    }
-
-    private CompletableFuture<Void> partEnded(int keys) {
-        sentKeys.addAndGet(keys);
-        // The thread of a response may run the loop of a Store, which must not wait for the next part to come from the
-        // disk.
-        return buffer.isSpilled()
-                ? client.later(0, () -> CompletableFuture.completedFuture(null))
-                : CompletableFuture.completedFuture(null);
     }
 
     /** Creates the request for some keys of a Region; null if no request is necessary. */

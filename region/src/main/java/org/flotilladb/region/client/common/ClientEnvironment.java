@@ -12,6 +12,7 @@ import org.flotilladb.region.runtime.Scheduler;
  *
  * @param local the node in this process, or null
  * @param failPoints places where a test injects failures
+ * @param fileThreads read the temporary files of a commit. They differ from the scheduler if that also runs the loop of a Store
  */
 public record ClientEnvironment(
         Clock clock,
@@ -19,7 +20,18 @@ public record ClientEnvironment(
         RandomSource random,
         MessageTransport transport,
         LocalNode local,
-        FailPoints failPoints) {
+        FailPoints failPoints,
+        Scheduler fileThreads) {
+
+    public ClientEnvironment(
+            Clock clock,
+            Scheduler scheduler,
+            RandomSource random,
+            MessageTransport transport,
+            LocalNode local,
+            FailPoints failPoints) {
+        this(clock, scheduler, random, transport, local, failPoints, scheduler);
+    }
 
     /** With all fail points off. */
     public ClientEnvironment(

@@ -327,6 +327,17 @@ class WriteBufferTest {
         assertEquals(Set.of(0, 1, 2, 3), rows(buffer.mark()).keySet());
     }
 
+    @Test
+    void keysInFilesAreFoundDuringTheCommit() {
+        memory.spillTo(space);
+        buffer.put(number(1), number(7), 0);
+        buffer.spill();
+        buffer.beginCommit();
+        assertEquals(
+                List.of(false, true, false),
+                List.of(buffer.writes(number(0)), buffer.writes(number(1)), buffer.writes(number(2))));
+    }
+
     private static byte[] number(int key) {
         return ByteBuffer.allocate(4).putInt(key).array();
     }
