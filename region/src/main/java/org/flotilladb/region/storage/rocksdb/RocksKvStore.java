@@ -122,7 +122,8 @@ public final class RocksKvStore implements KvStore {
             BlockBasedTableConfig table = DataMemory.tablesIn(cache)
                     .setFilterPolicy(bloom)
                     // A read of one row decompresses a block of each level. With 16 KB it takes twice as long.
-                    .setBlockSize(4 << 10)
+                    // The filter answers most searches for a lock. A large commit reads its locks in their order.
+                    .setBlockSize(family == Family.LOCK ? 32 << 10 : 4 << 10)
                     .setFormatVersion(5);
             ColumnFamilyOptions columns = own(withInsertHints())
                     .setTableFormatConfig(table)
@@ -134,8 +135,9 @@ public final class RocksKvStore implements KvStore {
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
             if (family == Family.LOCK) {
                 // Each flush of a large commit reaches back to its primary, and so overlaps all earlier locks. A small
-                // first level and small compactions keep it from being merged with them again and again.
+                // first level, few levels and small compactions keep it from being merged with them again and again.
                 columns.setMaxBytesForLevelBase(LOCK_FILE_BYTES)
+                        .setMaxBytesForLevelMultiplier(100)
                         .setTargetFileSizeBase(LOCK_FILE_BYTES)
                         .setMaxCompactionBytes(2 * LOCK_FILE_BYTES);
             }

@@ -34,6 +34,8 @@ public final class SplitChecker {
     private static final int MAX_PROPOSALS = 256;
     /** Pause between two steps of a measurement, to leave disk bandwidth and threads to other work. */
     private static final long PAUSE_NS = 1_000_000L;
+
+    private static final int MAX_PAUSES = 10;
     /** The minimum percentage of recent requests on each side of a split key for a busy Region. */
     private static final int BALANCED_PERCENT = 25;
 
@@ -160,7 +162,10 @@ public final class SplitChecker {
     private void walk(Job job, SplitKeyFinder survey) {
         read(job, () -> {
             if (survey.step()) {
-                work.scheduler.schedule(PAUSE_NS, () -> walk(job, survey));
+                // Where Regions may be larger than usual, a split is less urgent, and its walk is longer.
+                long pauseNs =
+                        PAUSE_NS * Math.min(MAX_PAUSES, 1 + (limits.maxBytes() - 1) / SplitSettings.DEFAULT.maxBytes());
+                work.scheduler.schedule(pauseNs, () -> walk(job, survey));
             } else {
                 SplitKeyFinder.Found found = survey.found();
                 work.loop.accept(() -> ended(job, () -> found(job, found)));
