@@ -110,6 +110,16 @@ class ChangesTest {
     }
 
     @Test
+    void eachCharacterStaysInNamesAndValues() throws Exception {
+        run("CREATE TABLE texts (id INT PRIMARY KEY, \"a\"\"\\\" VARCHAR)");
+        run("INSERT INTO texts SELECT x, 'a' || CHAR(x) FROM SYSTEM_RANGE(0, 300)");
+        changes.tables("texts").from(from).readUntil("0s", heard);
+
+        List<Changes.Change> rows = heard.batches.take().changes().subList(1, 302);
+        rows.forEach(row -> assertEquals("a" + (char) row.getLong("id").intValue(), row.getString("a\"\\")));
+    }
+
+    @Test
     void valuesOfAllTypesAreJson() throws Exception {
         run("CREATE TABLE kinds (t VARCHAR, b VARBINARY, d DOUBLE, m NUMERIC(30, 2), j JSON, a INT ARRAY, w TIMESTAMP,"
                 + " c CLOB, u UUID, e ENUM('x'), z INT)");

@@ -2,6 +2,7 @@ package org.flotilladb.sqltests.jdbc;
 
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -74,6 +75,19 @@ class RemoteRequestsTest {
             reused = Shortcut.KNOWN_TEXT.uses() - before;
         }
         assertEquals(30, reused);
+    }
+
+    @Test
+    void callOfAFunctionKeepsTheKnownTexts() throws SQLException {
+        long before = Shortcut.KNOWN_TEXT.uses();
+        for (int round = 0; round < 6; round++) {
+            database.flotilla.prepareStatement("SELECT n FROM t WHERE id = ?").close();
+            database.flotilla
+                    .createStatement()
+                    .executeQuery("SELECT FLOTILLA_POSITION()")
+                    .close();
+        }
+        assertTrue(Shortcut.KNOWN_TEXT.uses() > before);
     }
 
     @Test

@@ -15,7 +15,8 @@ public final class FunctionPath implements AutoCloseable {
         before = session.getSchemaSearchPath();
         extended = before == null ? new String[1] : Arrays.copyOf(before, before.length + 1);
         extended[extended.length - 1] = schemaName(session.getDatabase());
-        session.setSchemaSearchPath(extended);
+        // H2's setter marks the session as changed, which would end all that the engine knows about its statements.
+        H2Fields.SEARCH_PATH.set(session, extended);
     }
 
     /** Returns the name of the schema, in the case that the database uses for names without quotes. */
@@ -26,7 +27,7 @@ public final class FunctionPath implements AutoCloseable {
     @Override
     public void close() {
         if (session.getSchemaSearchPath() == extended) {
-            session.setSchemaSearchPath(before);
+            H2Fields.SEARCH_PATH.set(session, before);
         }
     }
 }

@@ -18,6 +18,7 @@ enum H2Fields {
     CURRENT_SEQUENCE_VALUES("currentValueFor", "engine.SessionLocal"),
     SAVEPOINTS("savepoints", "engine.SessionLocal"),
     ENDS_WITH_TRANSACTION("autoCommitAtTransactionEnd", "engine.SessionLocal"),
+    SEARCH_PATH("schemaSearchPath", "engine.SessionLocal"),
     STATEMENT_DATA_ID("statementModificationDataId", "engine.SessionLocal"),
     SNAPSHOT_DATA_ID("snapshotDataModificationId", "engine.SessionLocal"),
     QUERY_CACHE("queryCache", "engine.SessionLocal"),

@@ -24,7 +24,8 @@ final class RowJson {
         out.write('{');
         for (int i = 0; i < names.size(); i++) {
             raw(out, i == 0 ? "" : ",");
-            JSONByteArrayTarget.encodeString(out, names.get(i)).write(':');
+            text(out, names.get(i));
+            out.write(':');
             write(out, values.apply(i));
         }
         out.write('}');
@@ -50,12 +51,26 @@ final class RowJson {
                 case Value.BOOLEAN -> raw(out, String.valueOf(value.getBoolean()));
                 case Value.JSON -> out.writeBytes(value.getBytesNoCopy());
                 case Value.BINARY, Value.VARBINARY, Value.BLOB, Value.JAVA_OBJECT ->
-                    JSONByteArrayTarget.encodeString(out, HexFormat.of().formatHex(value.getBytesNoCopy()));
+                    text(out, HexFormat.of().formatHex(value.getBytesNoCopy()));
                 case Value.TIME_TZ, Value.TIMESTAMP, Value.TIMESTAMP_TZ ->
                     out.writeBytes(value.convertTo(Value.JSON).getBytesNoCopy());
-                default -> JSONByteArrayTarget.encodeString(out, value.getString());
+                default -> text(out, value.getString());
             }
         }
+    }
+
+    /** H2's encoder takes a monitor for each byte, which is a sixth of the work of a listener. */
+    private static void text(ByteArrayOutputStream out, String text) {
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c < ' ' || c > '~' || c == '"' || c == '\'' || c == '\\') {
+                JSONByteArrayTarget.encodeString(out, text);
+                return;
+            }
+        }
+        out.write('"');
+        raw(out, text);
+        out.write('"');
     }
 
     /** JSON has no numbers for NaN and Infinity. */

@@ -102,7 +102,7 @@ final class KnownStatements {
                 WriteShortcuts.of(description),
                 usage(sql, description),
                 new KeptPlan());
-        // The analyzer may have extended the search path and restored it.
+        // The analyzer may have run a function, which has changed the session.
         sessionId = session.getModificationId();
         lastSql = sql;
         last = known;
