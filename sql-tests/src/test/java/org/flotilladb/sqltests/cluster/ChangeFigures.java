@@ -56,15 +56,14 @@ class ChangeFigures {
         startInstances();
         fill("small", SMALL_ROWS);
         // On two cores, the JIT compilers take half of the time in the first minutes.
-        for (String listener : List.of("", "small 10", "small 100")) {
+        for (String listener : List.of("", "small 10")) {
             tell(instances, listener);
             rate(8 * SECONDS, () -> update("small", SMALL_ROWS));
         }
-        compare(
-                "three listeners of their table",
-                4 * ROUNDS,
-                SECONDS / 3 + 1,
-                isOn -> tell(instances, isOn ? "small 100" : ""));
+        // The first restarts of the listeners take paths that the compiled code has left out, and so discard it.
+        Switch listeners = isOn -> tell(instances, isOn ? "small 100" : "");
+        compare("listeners while the JVMs warm up", 3 * ROUNDS, SECONDS / 3 + 1, listeners);
+        compare("three listeners of their table", 4 * ROUNDS, SECONDS / 3 + 1, listeners);
     }
 
     @Test
