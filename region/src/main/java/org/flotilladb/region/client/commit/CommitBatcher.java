@@ -157,11 +157,7 @@ final class CommitBatcher {
                         ? parts
                         : new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
                 List<Mutation> part = parts.next();
-                // The thread of a response may run the loop of a Store, which must not wait for the next part to come
-                // from the disk.
-                Executor reader = buffer.isSpilled() ? client.environment().fileThreads()::execute : Runnable::run;
-                return () -> toRegions(part, 1, deadlineNs, request)
-                        .thenRunAsync(() -> sentKeys.addAndGet(part.size()), reader);
+                return () -> afterPart(toRegions(part, 1, deadlineNs, request), part.size());
             } catch (ClientException unreadable) {
                 return () -> CompletableFuture.failedFuture(unreadable);
             }
@@ -171,6 +167,21 @@ final class CommitBatcher {
     /** How far a commit in several parts has come, or -1 for one in a single request. Each key is sent twice. Any thread. */
     int percentDone() {
         return whole != null ? -1 : (int) Math.min(99, 100 * sentKeys.get() / (2L * buffer.size()));
+    }
+
+    /** The thread of a response may run the loop of a Store, which must not wait for the next part to come from the disk. */
+    private CompletableFuture<Void> afterPart(CompletableFuture<Void> sent, int keys) {
+        Executor reader = buffer.isSpilled() ? client.environment().fileThreads()::execute : Runnable::run;
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        var unused = sent.whenComplete((done, failure) -> reader.execute(() -> {
+            if (failure == null) {
+                sentKeys.addAndGet(keys);
+                ended.complete(null);
+            } else {
+                ended.completeExceptionally(failure);
+            }
+        }));
+        return ended;
     }
 
     /** Creates the request for some keys of a Region; null if no request is necessary. */
