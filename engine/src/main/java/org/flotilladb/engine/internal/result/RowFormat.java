@@ -13,6 +13,7 @@ import org.h2.value.Value;
 import org.h2.value.ValueCollectionBase;
 import org.h2.value.ValueEnum;
 import org.h2.value.ValueLob;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes the rows of one result. A value that has no encoding stays on the heap. Used by one thread at a time. */
 final class RowFormat {
@@ -21,7 +22,7 @@ final class RowFormat {
 
     private static final int ROW_BYTES = 32;
 
-    private final SessionLocal session;
+    private final @Nullable SessionLocal session;
     private final TypeInfo[] types;
     private final List<Value> kept = new ArrayList<>();
 
@@ -29,7 +30,8 @@ final class RowFormat {
         this(session, columns.stream().map(Expression::getType).toArray(TypeInfo[]::new));
     }
 
-    RowFormat(SessionLocal session, TypeInfo[] types) {
+    /** @param session null if all values are texts */
+    RowFormat(@Nullable SessionLocal session, TypeInfo[] types) {
         this.session = session;
         this.types = types;
     }
