@@ -1,65 +1,85 @@
 package org.flotilladb;
 
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.sql.SQLTimeoutException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.flotilladb.ChangePages.TableName;
 import org.flotilladb.Changes.Batch;
+import org.flotilladb.Changes.Change;
+import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.keyspace.KeyHistory;
+import org.h2.api.ErrorCode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread of one listener. It reads the changes after its position, delivers them, and repeats what has failed. */
+/** The thread of one listener. It reads the changes after its offset, delivers them, and repeats what has failed. */
 final class ChangeFeed implements Changes.Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Changes.class);
 
     private static final long FIRST_RETRY_MS = 100;
     private static final long MAX_RETRY_MS = 5000;
     private static final long STANDBY_MS = 1000;
-    private static final long MAX_CLOSE_MS = 10_000;
+    private static final long MAX_WAIT_MS = 10_000;
 
-    /** The subscription and the first moment may be null. */
-    record Settings(
-            Changes.Connector connector, List<String> tables, String subscription, String from, Duration interval) {}
-
-    private final Settings settings;
+    private final Changes.Settings settings;
     private final Changes.Listener listener;
+
+    /** If so, the listener gets batches of one change, so that it repeats no other. */
+    private final boolean takesEach;
+
     private final String name;
     private final Thread thread;
     private final CountDownLatch closed = new CountDownLatch(1);
 
+    /** Opens after the first step or failure. */
+    private final CountDownLatch begun = new CountDownLatch(1);
+
+    /** That of the first connection. A later one may have another. */
+    private String schema;
+
     /** Null without a subscription. */
-    private final SubscriberTurn turn;
+    private SubscriberTurn turn;
 
-    private volatile String position;
+    private volatile ChangeOffset offset;
 
-    /** Both are null after a failure. */
-    private Connection connection;
+    /** Null after a failure. */
+    private ChangePages pages;
 
-    private ChangeBatches batches;
+    /** Null between two steps. */
+    private ChangeStep step;
 
-    /** Changes are lost, and the listener has not yet got its RESET. */
+    private long stepBeganNs;
+    private long maxStepChars;
+
+    /** The tables whose changes the last page could have. Null unless the rights of the user select them. */
+    private Set<TableName> readable;
+
+    /** Changes are lost, and the offset does not yet say that a RESET is due. */
     private boolean hasGap;
 
     private long retryMs;
     private String lastFailure;
 
-    private ChangeFeed(Settings settings, Changes.Listener listener) {
+    private ChangeFeed(Changes.Settings settings, Changes.Listener listener, boolean takesEach) {
         this.settings = settings;
         this.listener = listener;
-        this.name = settings.subscription() != null
-                ? settings.subscription()
-                : settings.tables().toString();
-        this.turn = settings.subscription() == null ? null : new SubscriberTurn(settings);
+        this.takesEach = takesEach;
+        this.name = settings.subscription != null ? settings.subscription : settings.tables.toString();
+        this.maxStepChars = settings.maxStepChars;
         this.thread = new Thread(this::run, "flotilla-changes-" + name);
         thread.setDaemon(true);
     }
 
-    static ChangeFeed start(Settings settings, Changes.Listener listener) throws SQLException {
-        ChangeFeed feed = new ChangeFeed(settings, listener);
+    static ChangeFeed start(Changes.Settings settings, Changes.Listener listener, boolean takesEach)
+            throws SQLException {
+        ChangeFeed feed = new ChangeFeed(settings, listener, takesEach);
         try {
             feed.begin();
         } catch (SQLException | RuntimeException e) {
@@ -67,33 +87,36 @@ final class ChangeFeed implements Changes.Registration {
             throw e;
         }
         feed.thread.start();
+        if (settings.withReset && feed.turn == null) {
+            waitFor(() -> feed.begun.await(MAX_WAIT_MS, TimeUnit.MILLISECONDS));
+        }
         return feed;
     }
 
     private void begin() throws SQLException {
         connect();
-        if (turn != null) {
-            turn.subscribe(connection, ChangeBatches.required(settings.tables()));
-        } else if (settings.from() != null) {
-            position = batches.position(settings.from());
-            batches.read(position, position, none -> {});
+        schema = pages.schema();
+        if (settings.subscription != null) {
+            turn = new SubscriberTurn(settings, schema);
+            turn.subscribe(pages.connection());
         } else {
-            position = batches.read(null, null, resets -> {});
+            ChangeOffset from = settings.from == null ? null : pages.offset(settings.from);
+            ChangePages.Page empty = pages.emptyAt(from == null ? null : from.position(), true);
+            readable = empty.readable();
+            offset = settings.startAt(from == null ? empty.end() : from);
         }
     }
 
     private void connect() throws SQLException {
-        if (connection == null) {
-            connection = settings.connector().open();
-            batches = new ChangeBatches(connection, settings.tables());
+        if (pages == null) {
+            pages = new ChangePages(settings.connector, settings.tables, schema);
         }
     }
 
     private void disconnect() {
-        try (Connection unused = connection) {
-            connection = null;
-            batches = null;
-        } catch (SQLException e) {
+        try (ChangePages unused = pages) {
+            pages = null;
+        } catch (SQLException | RuntimeException e) {
             LOG.debug("Cannot close the connection of the listener of {}", name, e);
         }
     }
@@ -103,72 +126,147 @@ final class ChangeFeed implements Changes.Registration {
             long pauseMs = 0;
             while (pause(pauseMs)) {
                 try {
-                    pauseMs = step();
+                    pauseMs = readAndDeliver();
                     recovered();
                 } catch (CancellationException closedOrReplaced) {
                     pauseMs = 0;
-                } catch (SQLException | RuntimeException e) {
-                    pauseMs = failed(e);
+                } catch (SQLException | RuntimeException | OutOfMemoryError e) {
+                    // A page that has timed out may have opened a past catalog, which stays open only for a short time.
+                    pauseMs = Math.min(failed(e), e instanceof SQLTimeoutException ? STANDBY_MS : MAX_RETRY_MS);
                     disconnect();
                 }
+                begun.countDown();
             }
         } finally {
-            if (turn != null && connection != null) {
-                turn.release(connection);
+            endStep();
+            if (turn != null && pages != null) {
+                turn.release(pages.connection());
             }
             disconnect();
         }
     }
 
-    /** Returns the pause before the next step. */
-    private long step() throws SQLException {
+    /** Reads one page, and delivers its step if that is complete. Returns the pause before the next page. */
+    private long readAndDeliver() throws SQLException {
         connect();
-        batches.allowMissingTables();
-        if (turn != null && !takeTurn()) {
-            return STANDBY_MS;
-        }
-        long beganNs = System.nanoTime();
-        boolean[] isEmpty = {true};
-        try {
-            advanceTo(batches.read(hasGap && turn == null ? null : position, null, batch -> {
-                isEmpty[0] = false;
-                deliver(batch);
-            }));
+        if (turn != null) {
+            ChangeOffset granted = turn.take(pages.connection());
+            if (granted == null) {
+                endStep();
+                return STANDBY_MS;
+            }
+            offset = granted;
+        } else if (hasGap) {
+            offset = pages.emptyAt(null, false).end().with(ChangeOffset.RESET);
             hasGap = false;
+        }
+        if (step == null || !step.from().equals(offset)) {
+            endStep();
+            step = new ChangeStep(offset, null, maxStepChars);
+            stepBeganNs = System.nanoTime();
+        }
+        ChangePages.Page page = nextPage();
+        if (!Objects.equals(page.readable(), readable)) {
+            endStep();
+            rightsChanged(page.readable());
+            return 0;
+        }
+        add(page);
+        return step.isComplete() ? deliverStep() : 0;
+    }
+
+    private ChangePages.Page nextPage() throws SQLException {
+        try {
+            return step.nextPage(pages);
         } catch (SQLException e) {
-            // A subscription must not skip anything until an administrator decides so.
+            // A subscription must not skip anything until its owner decides so.
             hasGap |= turn == null && e.getErrorCode() == KeyHistory.NO_HISTORY_CODE;
             throw e;
         }
-        // A listener of many Regions uses at most half of its time to find nothing.
-        long tookMs = isEmpty[0] ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs) : 0;
-        return Math.max(settings.interval().toMillis(), Math.min(tookMs, STANDBY_MS));
     }
 
-    private boolean takeTurn() throws SQLException {
+    private void add(ChangePages.Page page) throws SQLException {
         try {
-            if (!turn.keep(connection)) {
-                return false;
-            }
-        } catch (SQLException e) {
-            if (e.getErrorCode() == KeyHistory.NO_HISTORY_CODE) {
-                turn.subscribe(connection, settings.tables().toArray(String[]::new));
-                hasGap = true;
-            }
+            step.add(page);
+        } catch (SQLException | RuntimeException | OutOfMemoryError e) {
+            // A smaller step may find room.
+            maxStepChars = Math.max(maxStepChars / 4, Math.min(maxStepChars, ChangeStep.MIN_CHARS));
+            endStep();
             throw e;
         }
-        position = turn.position();
-        if (hasGap) {
-            batches.read(null, null, resets -> deliver(new Batch(resets.changes(), position, true)));
-            hasGap = false;
-        }
-        return true;
     }
 
-    private void deliver(Batch batch) throws SQLException {
+    private long deliverStep() throws SQLException {
+        try (ChangeStep complete = step) {
+            step = null;
+            complete.deliver(settings.batchSize, this::deliver);
+            advanceTo(complete.end());
+            // A listener of many Regions uses at most half of its time to find nothing.
+            long tookMs = complete.isEmpty() ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stepBeganNs) : 0;
+            return complete.isBehind() ? 0 : Math.max(settings.interval.toMillis(), Math.min(tookMs, STANDBY_MS));
+        }
+    }
+
+    private void endStep() {
+        if (step != null) {
+            step.close();
+            step = null;
+        }
+    }
+
+    /** The listener misses the changes of a table while its user may not read it. So each table that comes or goes has a RESET. */
+    private void rightsChanged(Set<TableName> now) throws SQLException {
+        if (turn != null) {
+            throw new SQLException(
+                    "The subscription '" + name + "' is for all tables, so its user must be an administrator.",
+                    String.valueOf(ErrorCode.ADMIN_RIGHTS_REQUIRED),
+                    ErrorCode.ADMIN_RIGHTS_REQUIRED);
+        }
+        if (now == null || readable == null) {
+            boolean rowsAreDue = offset.isStarting() && !offset.detail().equals(ChangeOffset.RESET);
+            offset = offset.with(ChangeOffset.start(true, rowsAreDue));
+        } else {
+            ChangeBatches<SQLException> batches = new ChangeBatches<>(offset, settings.batchSize, this::deliver);
+            String position = offset.position();
+            for (TableName table : Stream.concat(readable.stream(), now.stream())
+                    .filter(each -> !readable.contains(each) || !now.contains(each))
+                    .sorted(Comparator.comparing(TableName::schema).thenComparing(TableName::name))
+                    .toList()) {
+                batches.add(
+                        new Change(
+                                position,
+                                ChangeStep.timeOf(position),
+                                0,
+                                table.schema(),
+                                table.name(),
+                                Changes.Kind.RESET,
+                                null,
+                                null,
+                                null),
+                        offset);
+            }
+            batches.finish(offset);
+        }
+        readable = now;
+    }
+
+    private void deliver(Batch batch, List<ChangeOffset> offsets) throws SQLException {
+        if (takesEach) {
+            for (int i = 0; i < offsets.size(); i++) {
+                call(new Batch(List.of(batch.changes().get(i)), batch.position(), false), offsets.get(i));
+            }
+        } else {
+            call(batch, offsets.get(offsets.size() - 1));
+        }
+        if (turn != null) {
+            turn.store(pages.connection());
+        }
+    }
+
+    private void call(Batch batch, ChangeOffset next) throws SQLException {
         long pauseMs = 0;
         do {
-            if (!pause(pauseMs) || (turn != null && !turn.isStillAt(position, connection))) {
+            if (!pause(pauseMs) || (turn != null && !turn.isStillAt(offset, pages.connection()))) {
                 throw new CancellationException();
             }
             try {
@@ -179,16 +277,15 @@ final class ChangeFeed implements Changes.Registration {
             }
         } while (pauseMs > 0);
         recovered();
-        advanceTo(batch.position());
-        if (turn != null) {
-            turn.store(connection);
-        }
+        advanceTo(next);
     }
 
-    private void advanceTo(String next) {
-        position = next;
-        if (turn != null) {
-            turn.handled(next);
+    private void advanceTo(ChangeOffset next) {
+        if (next.compareTo(offset) > 0) {
+            if (turn != null) {
+                turn.advance(offset, next);
+            }
+            offset = next;
         }
     }
 
@@ -209,6 +306,7 @@ final class ChangeFeed implements Changes.Registration {
                 LOG.warn("The listener of {} has failed in onFailure", name, e);
             }
         }
+        begun.countDown();
         retryMs = Math.min(MAX_RETRY_MS, Math.max(FIRST_RETRY_MS, 2 * retryMs));
         return retryMs;
     }
@@ -232,16 +330,25 @@ final class ChangeFeed implements Changes.Registration {
 
     @Override
     public String position() {
-        return position;
+        ChangeOffset handled = offset;
+        return handled == null ? null : handled.shown();
     }
 
     @Override
     public void close() {
         closed.countDown();
+        if (!Thread.currentThread().equals(thread)) {
+            waitFor(() -> thread.join(MAX_WAIT_MS));
+        }
+    }
+
+    private interface Wait {
+        void run() throws InterruptedException;
+    }
+
+    private static void waitFor(Wait wait) {
         try {
-            if (!Thread.currentThread().equals(thread)) {
-                thread.join(MAX_CLOSE_MS);
-            }
+            wait.run();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

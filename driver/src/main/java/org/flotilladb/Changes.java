@@ -5,23 +5,20 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
-import org.h2.util.json.JSONNull;
-import org.h2.util.json.JSONObject;
-import org.h2.util.json.JSONString;
-import org.h2.util.json.JSONStringSource;
-import org.h2.util.json.JSONValue;
-import org.h2.util.json.JSONValueTarget;
+import org.flotilladb.engine.ChangeOffset;
 
 /**
  * Tells an application of the commits of all instances, in commit order and with whole transactions.
  *
  * <pre>{@code
  * Changes.of(dataSource).tables("prices").listen(batch -> cache.clear());
- * Changes.of(dataSource).tables("outbox").subscription("mailer").listen(batch -> batch.forEach(this::send));
+ * Changes.of(dataSource).tables("outbox").subscription("mailer").listenToEach(this::send);
  * }</pre>
  *
  * Immutable: each setting returns a new object.
@@ -32,13 +29,46 @@ public final class Changes {
     /** A subscriber renews its turn between two reads. */
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(5);
 
-    private final ChangeFeed.Settings settings;
+    private final Settings settings;
 
-    private Changes(Connector connector, List<String> tables, String subscription, String from, Duration interval) {
-        if (subscription != null && from != null) {
+    /** Changed only before a {@link Changes} is made of it. */
+    static final class Settings implements Cloneable {
+        Connector connector;
+        List<String> tables = List.of();
+        String subscription;
+        String from;
+        Duration interval = DEFAULT_INTERVAL;
+        int batchSize = ChangeBatches.MAX_CHANGES;
+        boolean withReset;
+        boolean withExistingRows;
+        long maxStepChars = ChangeStep.MAX_CHARS;
+
+        /** An offset in the middle of a start continues that start. */
+        ChangeOffset startAt(ChangeOffset offset) {
+            return offset.detail().isEmpty() ? offset.with(ChangeOffset.start(withReset, withExistingRows)) : offset;
+        }
+
+        @Override
+        protected Settings clone() {
+            try {
+                return (Settings) super.clone();
+            } catch (CloneNotSupportedException e) {
+                throw new AssertionError(e);
+            }
+        }
+    }
+
+    private Changes(Settings settings) {
+        if (settings.subscription != null && settings.from != null) {
             throw new IllegalStateException("A subscription has its own position: use either subscription or from.");
         }
-        this.settings = new ChangeFeed.Settings(connector, tables, subscription, from, interval);
+        this.settings = settings;
+    }
+
+    Changes with(Consumer<Settings> change) {
+        Settings copy = settings.clone();
+        change.accept(copy);
+        return new Changes(copy);
     }
 
     /** The changes of all tables that the user may read, from now on. A listener keeps one connection. */
@@ -48,29 +78,44 @@ public final class Changes {
 
     /** For programs without a DataSource: {@code Changes.of(() -> DriverManager.getConnection(url))}. */
     public static Changes of(Connector connector) {
-        return new Changes(Objects.requireNonNull(connector), List.of(), null, null, DEFAULT_INTERVAL);
+        return new Changes(new Settings()).with(copy -> copy.connector = Objects.requireNonNull(connector));
     }
 
-    /** Only these tables. A name may have a schema before a dot. Its case matters only in double quotes. */
+    /**
+     * Only these tables. A name may have a schema before a dot, and otherwise has that of the first connection. Its case matters only in
+     * double quotes.
+     */
     public Changes tables(String... names) {
-        return new Changes(
-                settings.connector(), List.of(names), settings.subscription(), settings.from(), settings.interval());
+        return with(copy -> copy.tables = List.of(names));
     }
 
     /**
      * Stores the position in the database. Of all listeners with this name, one gets the changes, each at least once. Another one takes
-     * over when it ends. The first listener creates the subscription. Needs an administrator.
+     * over when it ends. The first listener creates the subscription, which then belongs to its user.
      */
     public Changes subscription(String name) {
-        Objects.requireNonNull(name);
-        return new Changes(settings.connector(), settings.tables(), name, settings.from(), settings.interval());
+        return with(copy -> copy.subscription = Objects.requireNonNull(name));
     }
 
     /** Begins after a position, a time or an age such as {@code 10min}. */
     public Changes from(String moment) {
-        Objects.requireNonNull(moment);
-        return new Changes(
-                settings.connector(), settings.tables(), settings.subscription(), moment, settings.interval());
+        return with(copy -> copy.from = Objects.requireNonNull(moment));
+    }
+
+    /**
+     * Begins with an INSERT for each row that exists at the start, with the transaction 0. The changes after exactly that state follow. A
+     * subscription does so when it is created.
+     */
+    public Changes withExistingRows() {
+        return with(copy -> copy.withExistingRows = true);
+    }
+
+    /**
+     * Begins with a RESET of each table, for a listener that may have missed changes. Without a subscription, {@link #listen} waits up to
+     * ten seconds for its first call. A subscription does so when it is created.
+     */
+    public Changes withReset() {
+        return with(copy -> copy.withReset = true);
     }
 
     /** The pause between two reads, from 1 ms to 5 s. The default is 100 ms. */
@@ -78,7 +123,15 @@ public final class Changes {
         if (pause.toMillis() < 1 || pause.compareTo(MAX_INTERVAL) > 0) {
             throw new IllegalArgumentException("The interval must be from 1 ms to 5 s, not " + pause + ".");
         }
-        return new Changes(settings.connector(), settings.tables(), settings.subscription(), settings.from(), pause);
+        return with(copy -> copy.interval = pause);
+    }
+
+    /** The most changes in a batch, from 1 to the default of 10,000. A subscription stores its position after each batch. */
+    public Changes batchSize(int changes) {
+        if (changes < 1 || changes > ChangeBatches.MAX_CHANGES) {
+            throw new IllegalArgumentException("The batch size must be from 1 to 10,000, not " + changes + ".");
+        }
+        return with(copy -> copy.batchSize = changes);
     }
 
     /**
@@ -88,17 +141,44 @@ public final class Changes {
      * @throws SQLException if a table does not exist, a right is missing, or {@link #from} is too old
      */
     public Registration listen(Listener listener) throws SQLException {
-        return ChangeFeed.start(settings, Objects.requireNonNull(listener));
+        return ChangeFeed.start(settings, Objects.requireNonNull(listener), false);
+    }
+
+    /** Like {@link #listen}, with a call for each change. After a failure only that change comes again. */
+    public Registration listenToEach(ChangeListener listener) throws SQLException {
+        Objects.requireNonNull(listener);
+        Listener single = new Listener() {
+            @Override
+            public void onChanges(Batch batch) throws Exception {
+                listener.onChange(batch.changes().get(0));
+            }
+
+            @Override
+            public void onFailure(Throwable failure) {
+                listener.onFailure(failure);
+            }
+        };
+        return ChangeFeed.start(settings, single, true);
     }
 
     /** Gives a listener the changes between {@link #from} and a later moment, on this thread. Nothing is repeated after a failure. */
     public void readUntil(String moment, Listener listener) throws Exception {
-        if (settings.from() == null) {
+        if (settings.from == null) {
             throw new IllegalStateException("Call from before readUntil.");
         }
-        try (Connection connection = settings.connector().open();
-                ChangeBatches batches = new ChangeBatches(connection, settings.tables())) {
-            batches.read(batches.position(settings.from()), Objects.requireNonNull(moment), listener::onChanges);
+        try (ChangePages pages = new ChangePages(settings.connector, settings.tables, null)) {
+            ChangeOffset offset = settings.startAt(pages.offset(settings.from));
+            ChangeOffset end = pages.offset(Objects.requireNonNull(moment));
+            pages.checkTables(offset.position(), end.position());
+            do {
+                try (ChangeStep step = new ChangeStep(offset, end, settings.maxStepChars)) {
+                    while (!step.isComplete()) {
+                        step.add(step.nextPage(pages));
+                    }
+                    step.deliver(settings.batchSize, (batch, offsets) -> listener.onChanges(batch));
+                    offset = step.end();
+                }
+            } while (offset.isStarting() || !offset.position().equals(end.position()));
         }
     }
 
@@ -118,6 +198,16 @@ public final class Changes {
          * Called after {@link #onChanges} or the database has failed. The failure is also logged, and the listener goes on. A
          * SQLException with the state 55000 means that changes are no longer in the history.
          */
+        default void onFailure(Throwable failure) {}
+    }
+
+    /** The application's code, for {@link #listenToEach}. One thread calls its methods. */
+    @FunctionalInterface
+    public interface ChangeListener {
+        /** If this method throws, it gets the same change again after a pause. The later changes wait. */
+        void onChange(Change change) throws Exception;
+
+        /** Like {@link Listener#onFailure}. */
         default void onFailure(Throwable failure) {}
     }
 
@@ -142,10 +232,10 @@ public final class Changes {
     }
 
     /**
-     * The changes of one or more transactions, in commit order. It has at least one, and at most 10,000 or about 8 million characters.
+     * The changes of one or more transactions, in commit order. It has at least one, and at most the {@link #batchSize} or about 8 million characters.
      *
      * @param position with this batch, all changes up to here are delivered; {@link Changes#from} continues after it
-     * @param isComplete false if the last transaction is larger than a batch, and continues in the next one
+     * @param isComplete false if the next batch continues the last transaction or the existing rows
      */
     public record Batch(List<Change> changes, String position, boolean isComplete) implements Iterable<Change> {
         public Batch {
@@ -174,33 +264,94 @@ public final class Changes {
             String oldRow,
             String newRow) {
 
-        /** A column of the new row, or of the deleted one. Returns null for NULL. The case of the name matters only between two columns. */
-        public String getString(String column) {
+        /** The row before the change; null for an INSERT or a RESET. */
+        public Row before() {
+            return oldRow == null ? null : new Row(table, oldRow);
+        }
+
+        /** The row after the change; null for a DELETE or a RESET. */
+        public Row after() {
+            return newRow == null ? null : new Row(table, newRow);
+        }
+
+        /** A column of the new row, or of the deleted one, as {@link Row#get} returns it. */
+        public <T> T get(String column, Class<T> type) {
             if (kind == Kind.RESET) {
                 throw new IllegalStateException("A RESET has no row: check kind(), and read " + table + " again.");
             }
-            JSONObject row =
-                    (JSONObject) JSONStringSource.parse(newRow != null ? newRow : oldRow, new JSONValueTarget());
-            JSONValue value = row.getFirst(column);
-            for (Map.Entry<String, JSONValue> each : row.getMembers()) {
-                value = value == null && each.getKey().equalsIgnoreCase(column) ? each.getValue() : value;
-            }
-            if (value == null) {
-                throw new IllegalArgumentException("The table " + table + " has no column " + column + ".");
-            }
-            return value instanceof JSONString text
-                    ? text.getString()
-                    : value instanceof JSONNull ? null : value.toString();
+            return (newRow != null ? after() : before()).get(column, type);
         }
 
-        /** Like {@link #getString}, for a column of integers. */
+        /** Like {@link #get}, for a text. Each value has one. */
+        public String getString(String column) {
+            return get(column, String.class);
+        }
+
+        /** Like {@link #get}, for a column of integers. */
         public Long getLong(String column) {
-            String text = getString(column);
-            try {
-                return text == null ? null : Long.valueOf(text);
-            } catch (NumberFormatException e) {
-                throw new IllegalArgumentException("The column " + column + " has no integer: use getString.", e);
+            return get(column, Long.class);
+        }
+    }
+
+    /** The values of a row before or after a change. The case of a column's name matters only between two columns. Immutable. */
+    public static final class Row {
+        private final String table;
+        private final Map<String, ChangeValue> values = new LinkedHashMap<>();
+
+        private Row(String table, String json) {
+            this.table = table;
+            List<ChangeValue> parts = new ChangeValue(json).parts();
+            for (int i = 0; i < parts.size(); i += 2) {
+                values.put(parts.get(i).text(), parts.get(i + 1));
             }
+        }
+
+        /** The names of the columns, in the order of the table. */
+        public List<String> columns() {
+            return List.copyOf(values.keySet());
+        }
+
+        /**
+         * Returns null for NULL. The type may be String, Boolean, a class of numbers, UUID, {@code byte[]}, a class of dates, times or
+         * amounts of {@code java.time} or {@code java.sql}, an enum, or an array of these. For {@code Object} the result is a String,
+         * Boolean, BigDecimal or List.
+         *
+         * @throws IllegalArgumentException if there is no such column, or its value does not fit the type
+         */
+        @SuppressWarnings("unchecked") // Class.cast fails for primitive types
+        public <T> T get(String column, Class<T> type) {
+            ChangeValue value = value(column);
+            try {
+                return (T) value.as(type);
+            } catch (RuntimeException e) {
+                throw new IllegalArgumentException(
+                        "The column " + column + " of " + table + " has no value of the type " + type.getSimpleName()
+                                + (isOmitted(column)
+                                        ? ", because a change omits more than 1 MB: ask isOmitted first."
+                                        : ": read it as a String."),
+                        e);
+            }
+        }
+
+        /** Whether the change has only the length of a BLOB or CLOB, because that exceeds 1 MB. A query can read its present value. */
+        public boolean isOmitted(String column) {
+            return value(column).json().startsWith("{\"omittedBytes\":");
+        }
+
+        /** A value as JSON. For a column of that type, it tells the string {@code "1"} from the number. */
+        public String getJson(String column) {
+            return value(column).json();
+        }
+
+        private ChangeValue value(String column) {
+            return values.containsKey(column)
+                    ? values.get(column)
+                    : values.entrySet().stream()
+                            .filter(each -> each.getKey().equalsIgnoreCase(column))
+                            .map(Map.Entry::getValue)
+                            .findFirst()
+                            .orElseThrow(() -> new IllegalArgumentException(
+                                    "The table " + table + " has no column " + column + "."));
         }
     }
 }

@@ -7,11 +7,13 @@ import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.engine.ChangeOffset;
+import org.flotilladb.engine.keyspace.KeyHistory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claim of one listener to a subscription. The database grants it for ten seconds, and stores the position with each renewal. Used by
+ * The claim of one listener to a subscription. The database grants it for ten seconds, and stores the offset with each renewal. Used by
  * the listener's thread, and by another one that renews the claim while that is busy.
  */
 final class SubscriberTurn {
@@ -20,14 +22,15 @@ final class SubscriberTurn {
     private static final long RENEW_NS = TimeUnit.SECONDS.toNanos(2);
     private static final long BUSY_NS = TimeUnit.SECONDS.toNanos(3);
 
-    private final ChangeFeed.Settings settings;
+    private final Changes.Settings settings;
+    private final String schema;
     private final String consumer = "process " + ProcessHandle.current().pid() + ", listener " + UUID.randomUUID();
 
     private boolean isHeld;
     private long claimedNs;
 
     /** Up to here some listener has handled the changes. Null before the first turn. */
-    private String position;
+    private ChangeOffset offset;
 
     private String error;
     private String storedError;
@@ -37,66 +40,88 @@ final class SubscriberTurn {
         void close();
     }
 
-    SubscriberTurn(ChangeFeed.Settings settings) {
+    SubscriberTurn(Changes.Settings settings, String schema) {
         this.settings = settings;
+        this.schema = schema;
     }
 
-    synchronized void subscribe(Connection connection, Object tables) throws SQLException {
-        require(connection, tables);
-        isHeld = false;
-        position = null;
+    /** Creates the subscription unless it exists. */
+    void subscribe(Connection connection) throws SQLException {
+        require(connection, settings.withReset, true);
     }
 
-    private void require(Connection connection, Object tables) throws SQLException {
-        ChangeBatches.value(connection, "SELECT FLOTILLA_SUBSCRIBE(?, ?)", settings.subscription(), tables);
+    private void require(Connection connection, boolean withReset, boolean tablesMustExist) throws SQLException {
+        ChangePages.value(
+                connection,
+                "SELECT FLOTILLA_LISTEN(?, ?, ?, ?, ?)",
+                settings.subscription,
+                withReset,
+                settings.withExistingRows,
+                schema,
+                ChangePages.argument(settings.tables, tablesMustExist));
+    }
+
+    /**
+     * Returns the offset from which this listener continues, or null if another one has the turn. A subscription that is gone is created
+     * again, with a RESET for whichever listener gets the turn.
+     */
+    synchronized ChangeOffset take(Connection connection) throws SQLException {
+        try {
+            return keep(connection) ? offset : null;
+        } catch (SQLException e) {
+            if (e.getErrorCode() == KeyHistory.NO_HISTORY_CODE) {
+                isHeld = false;
+                offset = null;
+                require(connection, true, false);
+            }
+            throw e;
+        }
     }
 
     /** Takes or renews the turn if that is due, and returns whether this listener has it. */
-    synchronized boolean keep(Connection connection) throws SQLException {
+    private boolean keep(Connection connection) throws SQLException {
         if (!isHeld || System.nanoTime() - claimedNs >= RENEW_NS || !Objects.equals(error, storedError)) {
             store(connection);
         }
         return isHeld;
     }
 
-    /** False if another listener has the turn, or has had it and has handled more. */
-    synchronized boolean isStillAt(String expected, Connection connection) throws SQLException {
-        return keep(connection) && expected.equals(position);
+    /** False if another listener has the turn, or has had it, or if the subscription was replaced. */
+    synchronized boolean isStillAt(ChangeOffset expected, Connection connection) throws SQLException {
+        return keep(connection) && expected.equals(offset);
     }
 
     synchronized void store(Connection connection) throws SQLException {
         long beganNs = System.nanoTime();
-        String stored = ChangeBatches.value(
-                connection, "SELECT FLOTILLA_CLAIM(?, ?, ?, ?)", settings.subscription(), consumer, position, error);
-        isHeld = stored != null;
+        String handled = offset == null ? null : offset.toString();
+        String stored = ChangePages.value(
+                connection, "SELECT FLOTILLA_CLAIM(?, ?, ?, ?)", settings.subscription, consumer, handled, error);
+        boolean isNew = stored != null && !stored.equals(handled);
+        isHeld = stored != null && !isNew;
         claimedNs = beganNs;
         storedError = error;
-        if (isHeld && !stored.equals(position)) {
+        if (isNew) {
+            offset = null;
             checkTables(connection);
+            offset = ChangeOffset.parse(stored);
+            isHeld = true;
         }
-        handled(stored);
     }
 
     /** The subscription may have been replaced by one for other tables, whose changes this listener would skip. */
     private void checkTables(Connection connection) throws SQLException {
-        isHeld = false;
         try {
-            require(connection, settings.tables().toArray(String[]::new));
+            require(connection, true, false);
         } catch (SQLException e) {
-            position = null;
-            ChangeBatches.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription(), consumer);
+            ChangePages.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription, consumer);
             throw e;
         }
-        isHeld = true;
     }
 
-    synchronized String position() {
-        return position;
-    }
-
-    synchronized void handled(String upTo) {
-        if (upTo != null && (position == null || upTo.compareTo(position) > 0)) {
-            position = upTo;
+    /** Does nothing if a renewal has meanwhile found another offset, from which the listener must then continue. */
+    synchronized void advance(ChangeOffset expected, ChangeOffset next) {
+        if (expected.equals(offset)) {
+            offset = next;
         }
     }
 
@@ -107,7 +132,7 @@ final class SubscriberTurn {
 
     Renewal renewInBackground() {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(work -> {
-            Thread thread = new Thread(work, "flotilla-subscription-" + settings.subscription());
+            Thread thread = new Thread(work, "flotilla-subscription-" + settings.subscription);
             thread.setDaemon(true);
             return thread;
         });
@@ -122,7 +147,7 @@ final class SubscriberTurn {
     /** The connection of the listener may be in a long query. */
     private void renewIfBusy() {
         if (isOverdue()) {
-            try (Connection connection = settings.connector().open()) {
+            try (Connection connection = settings.connector.open()) {
                 connection.setAutoCommit(true);
                 synchronized (this) {
                     if (isOverdue()) {
@@ -130,7 +155,7 @@ final class SubscriberTurn {
                     }
                 }
             } catch (SQLException | RuntimeException e) {
-                LOG.debug("Cannot renew the subscription {}", settings.subscription(), e);
+                LOG.debug("Cannot renew the subscription {}", settings.subscription, e);
             }
         }
     }
@@ -139,10 +164,10 @@ final class SubscriberTurn {
         try {
             if (isHeld) {
                 store(connection);
-                ChangeBatches.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription(), consumer);
+                ChangePages.value(connection, "SELECT FLOTILLA_RELEASE(?, ?)", settings.subscription, consumer);
             }
         } catch (SQLException e) {
-            LOG.debug("Cannot release the subscription {}, which passes on in ten seconds", settings.subscription(), e);
+            LOG.debug("Cannot release the subscription {}, which passes on in ten seconds", settings.subscription, e);
         }
         isHeld = false;
     }

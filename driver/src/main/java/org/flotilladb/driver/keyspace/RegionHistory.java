@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyHistory;
@@ -89,8 +88,14 @@ final class RegionHistory implements KeyHistory {
     }
 
     @Override
-    public void changes(
-            List<byte[]> prefixes, long afterTs, long upToTs, boolean withOldValues, Consumer<List<KeyVersion>> pages) {
+    public <E extends Exception> void changes(
+            List<byte[]> prefixes,
+            long afterTs,
+            long upToTs,
+            boolean withOldValues,
+            NextVersion first,
+            PageReceiver<E> pages)
+            throws E {
         ChangesRequest.Builder request = ChangesRequest.newBuilder()
                 .setAfterTs(afterTs)
                 .setReadTs(upToTs)
@@ -103,10 +108,16 @@ final class RegionHistory implements KeyHistory {
         }
         Runnable end = client.keep(afterTs);
         try {
-            for (ChangeReader reader = client.changes(request.build()); reader.hasNext(); ) {
-                pages.accept(BlockingCalls.await(reader.next()).stream()
+            ChangeReader reader = client.changes(request.build());
+            if (first != null) {
+                reader.continueAt(ByteString.copyFrom(first.key()), first.commitTs());
+            }
+            for (boolean isWanted = true; isWanted && reader.hasNext(); ) {
+                List<KeyVersion> page = BlockingCalls.await(reader.next()).stream()
                         .map(RegionHistory::version)
-                        .toList());
+                        .toList();
+                isWanted = pages.accept(
+                        page, reader.hasNext() ? new NextVersion(reader.nextKey(), reader.nextTs()) : null);
             }
         } catch (KeySpaceException e) {
             throw explained(e, afterTs);

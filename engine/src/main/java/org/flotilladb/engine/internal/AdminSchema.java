@@ -19,6 +19,7 @@ import org.flotilladb.engine.internal.check.CheckFunctions;
 import org.flotilladb.engine.internal.check.RebuildFunction;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.history.ChangeQuery;
+import org.flotilladb.engine.internal.history.ListenerPage;
 import org.flotilladb.engine.internal.history.PastFunctions;
 import org.flotilladb.engine.internal.history.SubscriptionFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -66,6 +67,8 @@ final class AdminSchema extends Schema {
             new Function("FLOTILLA_POSITION", PastFunctions.class, "position"),
             new Function("FLOTILLA_AS_OF", PastFunctions.class, "asOf"),
             new Function("FLOTILLA_CHANGES", ChangeQuery.class, "changes"),
+            new Function("FLOTILLA_CHANGE_PAGE", ListenerPage.class, "read"),
+            new Function("FLOTILLA_LISTEN", SubscriptionFunctions.class, "listen"),
             new Function("FLOTILLA_SUBSCRIBE", SubscriptionFunctions.class, "subscribe"),
             new Function("FLOTILLA_UNSUBSCRIBE", SubscriptionFunctions.class, "unsubscribe"),
             new Function("FLOTILLA_CLAIM", SubscriptionFunctions.class, "claim"),

@@ -55,8 +55,36 @@ public interface KeyHistory {
      * @param prefixes of the keys; none begins with another
      * @param pages receives the changes in key order, the newer ones of a key first. A page may be empty
      */
-    void changes(
-            List<byte[]> prefixes, long afterTs, long upToTs, boolean withOldValues, Consumer<List<KeyVersion>> pages);
+    default void changes(
+            List<byte[]> prefixes, long afterTs, long upToTs, boolean withOldValues, Consumer<List<KeyVersion>> pages) {
+        changes(prefixes, afterTs, upToTs, withOldValues, null, (page, next) -> {
+            pages.accept(page);
+            return true;
+        });
+    }
+
+    /** Where a read of changes continues: at the versions of a key up to a commit timestamp, and then at the higher keys. */
+    @SuppressWarnings("ArrayRecordComponent")
+    record NextVersion(byte[] key, long commitTs) {}
+
+    interface PageReceiver<E extends Exception> {
+        /**
+         * Returns false to end the read.
+         *
+         * @param next null after the last page
+         */
+        boolean accept(List<KeyVersion> page, NextVersion next) throws E;
+    }
+
+    /** Reads a part of these changes: from {@code first} on, unless it is null, and as long as the receiver wants. */
+    <E extends Exception> void changes(
+            List<byte[]> prefixes,
+            long afterTs,
+            long upToTs,
+            boolean withOldValues,
+            NextVersion first,
+            PageReceiver<E> pages)
+            throws E;
 
     /**
      * Keeps the history from a timestamp on, also while no process uses it, for a day at most. A later call moves the hold, and {@link

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +59,8 @@ class ChangesTest {
 
     @AfterEach
     void close() throws SQLException {
+        // A subscription would keep the history of the other databases at the node.
+        run("SELECT FLOTILLA_UNSUBSCRIBE(SUBSCRIPTION_NAME) FROM FLOTILLA.SUBSCRIPTIONS");
         admin.close();
     }
 
@@ -156,7 +159,7 @@ class ChangesTest {
         try (Connection clerk = DriverManager.getConnection(url, "clerk", "p")) {
             assertEquals(List.of("NAMES"), rows(clerk, all + ")"));
             assertEquals("90096", stateOf(clerk, all + ", 'prices')"));
-            assertEquals("90040", stateOf(clerk, "CALL FLOTILLA_SUBSCRIBE('s', 'names')"));
+            assertEquals("90096", stateOf(clerk, "CALL FLOTILLA_SUBSCRIBE('s', 'prices')"));
             run("REVOKE SELECT ON names FROM clerk");
             assertEquals(List.of(), rows(clerk, all + ")"));
         }
@@ -181,7 +184,6 @@ class ChangesTest {
         try (Changes.Registration unused = both.subscription("both").listen(heard)) {
             assertEquals(List.of("RESET NAMES", "DELETE 1"), heard.next());
         }
-        run("CALL FLOTILLA_UNSUBSCRIBE('both')");
     }
 
     @Test
@@ -205,7 +207,6 @@ class ChangesTest {
                 assertEquals(List.of("names"), subscriptions("TABLE_NAMES"));
             }
         }
-        run("CALL FLOTILLA_UNSUBSCRIBE('s')");
     }
 
     @Test
@@ -312,7 +313,192 @@ class ChangesTest {
             assertEquals(List.of("RESET PRICES"), heard.next());
             assertFalse(subscriptions("STATE").isEmpty());
         }
-        run("CALL FLOTILLA_UNSUBSCRIBE('mailer')");
+    }
+
+    @Test
+    void removedSubscriptionBeginsWithAResetAlsoForAListenerThatNeverKnewIt() throws Exception {
+        run("CALL FLOTILLA_SUBSCRIBE('s', 'prices'); DELETE FROM prices WHERE id = 1; CALL FLOTILLA_UNSUBSCRIBE('s')");
+        String position = run("CALL FLOTILLA_SUBSCRIBE('s', 'prices')").get(0);
+        run("DELETE FROM prices WHERE id = 2");
+
+        assertEquals(
+                List.of("RESET", "DELETE"),
+                run("SELECT KIND FROM FLOTILLA_CHANGES('" + position + "', '0s', 'prices')"));
+        try (Changes.Registration unused = changes.subscription("s").listen(heard)) {
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            assertEquals(List.of("DELETE 2"), heard.next());
+        }
+    }
+
+    @Test
+    void subscriptionKnowsTheSchemasOfItsTables() throws Exception {
+        run("CREATE SCHEMA north; CREATE TABLE north.prices (id INT PRIMARY KEY)");
+        Changes north = Changes.of(() -> DriverManager.getConnection(url + ";SCHEMA=north", "sa", "p"))
+                .subscription("s");
+        north.tables("prices").listen(heard).close();
+
+        assertEquals(List.of("north.prices"), subscriptions("TABLE_NAMES"));
+        assertEquals(
+                "55000",
+                assertThrows(SQLException.class, () -> changes.subscription("s").listen(heard))
+                        .getSQLState());
+        changes.tables("NORTH.prices").subscription("s").listen(heard).close();
+    }
+
+    @Test
+    void listenerKeepsTheSchemaOfItsFirstConnection() throws Exception {
+        run("CREATE SCHEMA north; CREATE TABLE north.prices (id INT PRIMARY KEY)");
+        Connection first = DriverManager.getConnection(url + ";SCHEMA=north", "sa", "p");
+        try (Changes.Registration unused = Changes.of(() -> first.isClosed() ? connect() : first)
+                .tables("prices")
+                .listen(heard)) {
+            first.close();
+            run("DELETE FROM prices; INSERT INTO north.prices VALUES 7");
+            assertEquals(List.of("INSERT 7"), heard.next());
+        }
+    }
+
+    @Test
+    void userSubscribesToItsTablesWithinALimit() throws Exception {
+        run(
+                "CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON prices TO clerk; CALL FLOTILLA_SUBSCRIBE('other', 'prices')");
+        try (Connection clerk = connectClerk();
+                Changes.Registration unused = Changes.of(this::connectClerk)
+                        .tables("prices")
+                        .subscription("own")
+                        .listen(heard)) {
+            run("DELETE FROM prices WHERE id = 1");
+            assertEquals(List.of("DELETE 1"), heard.next());
+            assertEquals(
+                    List.of("own|CLERK"),
+                    rows(clerk, "SELECT SUBSCRIPTION_NAME, USER_NAME FROM FLOTILLA.SUBSCRIPTIONS"));
+            for (String call : List.of(
+                    "SUBSCRIBE('all')",
+                    "SUBSCRIBE('other', 'prices')",
+                    "UNSUBSCRIBE('other')",
+                    "CLAIM('other', 'me', NULL, NULL)",
+                    "RELEASE('other', 'me')")) {
+                assertEquals("90040", stateOf(clerk, "CALL FLOTILLA_" + call), call);
+            }
+            rows(clerk, "SELECT FLOTILLA_SUBSCRIBE('s' || x, 'prices') FROM SYSTEM_RANGE(2, 10)");
+            assertEquals("55000", stateOf(clerk, "CALL FLOTILLA_SUBSCRIBE('s11', 'prices')"));
+            assertEquals(List.of("TRUE"), rows(clerk, "CALL FLOTILLA_UNSUBSCRIBE('s2')"));
+        }
+    }
+
+    @Test
+    void listenerOfAllTablesGetsAResetWhenARightGoesOrComes() throws Exception {
+        run("CREATE USER clerk PASSWORD 'p'; GRANT SELECT ON prices, names TO clerk");
+        try (Changes.Registration unused =
+                Changes.of(this::connectClerk).interval(Duration.ofMillis(10)).listen(heard)) {
+            run("REVOKE SELECT ON prices FROM clerk");
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            run("GRANT SELECT ON prices TO clerk");
+            assertEquals(List.of("RESET PRICES"), heard.next());
+            run("ALTER USER clerk ADMIN TRUE");
+            assertEquals(List.of("RESET PRICES", "RESET NAMES"), heard.next());
+        }
+    }
+
+    private Connection connectClerk() throws SQLException {
+        return DriverManager.getConnection(url, "clerk", "p");
+    }
+
+    @Test
+    void failedChangeIsRepeatedWithoutThoseBeforeItAlsoByTheNextInstance() throws Exception {
+        BlockingQueue<Long> calls = new LinkedBlockingQueue<>();
+        Changes mailer = changes.subscription("mailer");
+        try (Changes.Registration unused = mailer.listenToEach(change -> {
+            calls.add(change.getLong("id"));
+            assertTrue(change.getLong("id") < 5, "the mail server refuses this address");
+        })) {
+            run("INSERT INTO prices SELECT x, 0 FROM SYSTEM_RANGE(3, 7)");
+            assertEquals(List.of(3L, 4L, 5L, 5L), List.of(calls.take(), calls.take(), calls.take(), calls.take()));
+        }
+        try (Changes.Registration unused = mailer.batchSize(2).listen(heard)) {
+            assertEquals(List.of("INSERT 5", "INSERT 6"), heard.next());
+            assertEquals(List.of("INSERT 7"), heard.next());
+        }
+    }
+
+    @Test
+    void subscriptionContinuesItsExistingRowsAsOfItsStartAndThenGetsTheChanges() throws Exception {
+        Changes index = changes.subscription("index").withExistingRows();
+        try (Changes.Registration unused = index.listenToEach(change -> {
+            heard.batches.add(new Changes.Batch(List.of(change), "", false));
+            assertEquals(1, change.getLong("id"));
+        })) {
+            assertEquals(List.of("INSERT 1"), heard.next());
+            assertEquals(List.of("INSERT 2"), heard.next());
+        }
+        heard.batches.clear();
+        run("UPDATE prices SET n = 21 WHERE id = 2; CALL FLOTILLA_COMPACT()");
+        try (Changes.Registration unused = index.listen(heard)) {
+            Changes.Batch rest = heard.batches.take();
+            assertEquals(
+                    List.of("{\"ID\":2,\"N\":20}"),
+                    rest.changes().stream().map(Changes.Change::newRow).toList());
+            assertTrue(rest.isComplete());
+            Changes.Change update = heard.batches.take().changes().get(0);
+            assertEquals(
+                    List.of(20, 21),
+                    List.of(update.before().get("n", int.class), update.after().get("n", Integer.class)));
+        }
+    }
+
+    @Test
+    void positionOfABatchContinuesTheExistingRows() throws Exception {
+        changes.from(from).withExistingRows().batchSize(1).readUntil(from, heard);
+        Changes.Batch first = heard.batches.take();
+        assertFalse(first.isComplete());
+        assertEquals(from, heard.batches.take().position());
+
+        run("DELETE FROM prices WHERE id = 1");
+        changes.from(first.position()).readUntil("0s", heard);
+        assertEquals(List.of("INSERT 2"), heard.next());
+        assertEquals(List.of("DELETE 1"), heard.next());
+    }
+
+    @Test
+    void listenerThatAsksForAResetHasItWhenListenReturns() throws Exception {
+        changes.withReset().listen(heard).close();
+        assertEquals(Changes.Kind.RESET, heard.batches.remove().changes().get(0).kind());
+    }
+
+    @Test
+    void halfOfASurrogatePairIsExactForListenersAndReplacedInSql() throws Exception {
+        try (PreparedStatement insert = admin.prepareStatement("INSERT INTO names VALUES ?")) {
+            insert.setString(1, "a\uD83D");
+            insert.execute();
+        }
+        changes.tables("names").from(from).readUntil("0s", heard);
+
+        assertEquals("a\uD83D", heard.batches.take().changes().get(0).getString("name"));
+        assertEquals(List.of("\"a\uFFFD\""), read("(NEW_ROW).name", ""));
+    }
+
+    @Test
+    void rowWhoseJsonExceedsAMessageArrivesAndALargeObjectIsOmitted() throws Exception {
+        run("CREATE TABLE wide (id INT PRIMARY KEY, text VARCHAR, b BLOB)");
+        run("INSERT INTO wide VALUES (1, REPEAT(CHAR(1), 6000000), STRINGTOUTF8(REPEAT('b', 1100000)))");
+        changes.tables("wide").from(from).readUntil("0s", heard);
+
+        Changes.Row row = heard.batches.take().changes().get(1).after();
+        assertTrue(row.get("text", String.class).equals("\1".repeat(6_000_000)));
+        assertTrue(row.isOmitted("b"));
+        assertTrue(assertThrows(IllegalArgumentException.class, () -> row.get("b", byte[].class))
+                .getMessage()
+                .contains("isOmitted"));
+    }
+
+    @Test
+    void tableThatExistedOnlyWithinAnIntervalIsFound() throws Exception {
+        run("CREATE TABLE brief (id INT PRIMARY KEY); INSERT INTO brief VALUES 1; DROP TABLE brief");
+        changes.tables("brief").from(from).readUntil("0s", heard);
+
+        assertEquals(List.of("RESET BRIEF", "INSERT 1", "RESET BRIEF"), heard.next());
+        assertThrows(
+                SQLException.class, () -> changes.tables("never").from(from).readUntil("0s", heard));
     }
 
     private List<String> subscriptions(String columns) throws SQLException {

@@ -2,6 +2,7 @@ package org.flotilladb.sqltests.jdbc;
 
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -35,6 +36,18 @@ class LostSubscriptionTest implements Changes.Listener {
     @Override
     public void onFailure(Throwable failure) {
         heard.add(((SQLException) failure).getSQLState());
+    }
+
+    /** Its owner has an empty name, unlike a subscription of commit eea2778a, which has none and adopts a schema. */
+    @Test
+    void subscriptionOfADatabaseWithoutLoginKeepsItsSchema() throws SQLException {
+        try (Connection admin = DriverManager.getConnection("jdbc:flotilla:mem:")) {
+            rows(admin, "CREATE TABLE t (id INT); CREATE SCHEMA north; CREATE TABLE north.t (id INT)");
+            rows(admin, "CALL FLOTILLA_SUBSCRIBE('s', 't'); SET SCHEMA north");
+            SQLException refusal =
+                    assertThrows(SQLException.class, () -> rows(admin, "CALL FLOTILLA_SUBSCRIBE('s', 't')"));
+            assertEquals("55000", refusal.getSQLState());
+        }
     }
 
     @Test

@@ -8,6 +8,8 @@ import java.sql.SQLException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.flotilladb.Changes;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.UsageException;
@@ -21,6 +23,9 @@ import picocli.CommandLine.Parameters;
 @Command(name = "changes", description = "Print each committed change of tables as JSON Lines, in commit order.")
 public final class ChangesCommand implements Callable<Integer> {
     private static final JsonFactory JSON = new JsonFactory();
+
+    /** UTF-8 has no bytes for it, but JSON has an escape. */
+    private static final Pattern HALF_OF_A_PAIR = Pattern.compile("\\p{Cs}");
 
     @Parameters(index = "0", paramLabel = "URL", description = "A JDBC URL, or HOST:PORT of a cluster.")
     private String url;
@@ -43,6 +48,9 @@ public final class ChangesCommand implements Callable<Integer> {
             description = "Keep the position in the database, and continue there the next time.")
     private String subscription;
 
+    @Option(names = "--existing-rows", description = "Begin with the rows that the tables have at the start.")
+    private boolean existingRows;
+
     @Mixin
     private ConnectionOptions connections;
 
@@ -58,6 +66,7 @@ public final class ChangesCommand implements Callable<Integer> {
                 Changes.of(() -> connections.openExisting("changes", url)).tables(tables);
         changes =
                 from != null ? changes.from(from) : subscription != null ? changes.subscription(subscription) : changes;
+        changes = existingRows ? changes.withExistingRows() : changes;
         if (to != null) {
             changes.readUntil(to, ChangesCommand::print);
             return 0;
@@ -80,7 +89,7 @@ public final class ChangesCommand implements Callable<Integer> {
             @Override
             public void onFailure(Throwable failure) {
                 String state = failure instanceof SQLException e ? Objects.toString(e.getSQLState(), "") : "";
-                if (!state.startsWith("08") && !state.startsWith("40") && !state.startsWith("HYT")) {
+                if (Stream.of("08", "40", "HYT", "57014").noneMatch(state::startsWith)) {
                     end.complete(failure);
                 }
             }
@@ -112,7 +121,7 @@ public final class ChangesCommand implements Callable<Integer> {
         json.writeStringField(
                 "op",
                 switch (change.kind()) {
-                    case INSERT -> "c";
+                    case INSERT -> change.transactionId() == 0 ? "r" : "c";
                     case UPDATE -> "u";
                     case DELETE -> "d";
                     case RESET -> "reset";
@@ -133,6 +142,12 @@ public final class ChangesCommand implements Callable<Integer> {
 
     private static void writeRaw(String name, String value, JsonGenerator json) throws IOException {
         json.writeFieldName(name);
-        json.writeRawValue(String.valueOf(value));
+        json.writeRawValue(
+                value == null
+                        ? "null"
+                        : HALF_OF_A_PAIR
+                                .matcher(value)
+                                .replaceAll(half -> "\\\\u"
+                                        + Integer.toHexString(half.group().charAt(0))));
     }
 }

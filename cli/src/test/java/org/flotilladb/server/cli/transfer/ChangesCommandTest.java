@@ -38,6 +38,17 @@ class ChangesCommandTest extends TransferFixture {
     }
 
     @Test
+    void existingRowsComeFirstAndHalfOfAPairIsEscaped() throws SQLException {
+        execute("INSERT INTO t VALUES (2, CHAR(55357))");
+        CapturedMain result = CapturedMain.run("changes", url, "t", "--from", before, "--to", "0s", "--existing-rows");
+
+        List<String> lines = result.out().lines().toList();
+        assertEquals(
+                "rudc", lines.stream().map(line -> line.substring(7, 8)).reduce("", String::concat), result::toString);
+        assertTrue(lines.get(3).contains("\"V\":\"\\ud83d\""), lines.get(3));
+    }
+
+    @Test
     void startThatIsTooOldIsAnError() {
         CapturedMain result = CapturedMain.run("changes", url, "--from", "2001-01-01");
         assertEquals(1, result.code());

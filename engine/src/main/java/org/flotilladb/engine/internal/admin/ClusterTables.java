@@ -122,7 +122,7 @@ public final class ClusterTables {
                 column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
         addForAll("SCHEDULES", FEW, ScheduleRows::of, ScheduleRows.columns());
-        add("SUBSCRIPTIONS", FEW, SubscriptionRows::of, SubscriptionRows.columns());
+        addForAll("SUBSCRIPTIONS", FEW, SubscriptionRows::of, SubscriptionRows.columns());
         addForAll("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns());
         addForAll("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns());
         addForAll("LOCKS", MANY, ActivityRows::locks, ActivityRows.lockColumns());

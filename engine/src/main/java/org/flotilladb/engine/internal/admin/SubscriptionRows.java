@@ -5,11 +5,13 @@ import static org.flotilladb.engine.internal.admin.ClusterTable.column;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.job.Subscription;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.h2.engine.SessionLocal;
+import org.h2.engine.User;
 import org.h2.table.Column;
 import org.h2.value.TypeInfo;
 import org.h2.value.Value;
@@ -28,7 +30,8 @@ final class SubscriptionRows {
             column("CONSUMER", TypeInfo.TYPE_VARCHAR),
             column("POSITION", TypeInfo.TYPE_VARCHAR),
             column("LAG_MS", TypeInfo.TYPE_BIGINT),
-            column("LAST_ERROR", TypeInfo.TYPE_VARCHAR)
+            column("LAST_ERROR", TypeInfo.TYPE_VARCHAR),
+            column("USER_NAME", TypeInfo.TYPE_VARCHAR)
         };
     }
 
@@ -40,7 +43,11 @@ final class SubscriptionRows {
         }
         Moments moments = database.moments();
         long oldestTs = database.keySpace().history().limits().oldestTs();
-        return all.stream().map(each -> row(each, moments, oldestTs)).iterator();
+        User user = session.getUser();
+        return all.stream()
+                .filter(each -> user.isAdmin() || each.belongsTo(user.getName()))
+                .map(each -> row(each, moments, oldestTs))
+                .iterator();
     }
 
     private static Value[] row(Subscription subscription, Moments moments, long oldestTs) {
@@ -48,12 +55,13 @@ final class SubscriptionRows {
         String state = !isClaimed ? "WAITING" : subscription.error().isEmpty() ? "ACTIVE" : "FAILING";
         return new Value[] {
             JobRows.text(subscription.name()),
-            JobRows.text(subscription.tables()),
+            JobRows.text(subscription.shownTables()),
             JobRows.text(subscription.isLost(oldestTs) ? "LOST" : state),
             JobRows.text(isClaimed ? subscription.consumer() : ""),
-            JobRows.text(moments.position(subscription.positionTs())),
+            JobRows.text(subscription.offset(moments).shown()),
             ValueBigint.get(subscription.lagMs(moments.nowTs())),
-            JobRows.text(subscription.error())
+            JobRows.text(subscription.error()),
+            JobRows.text(Objects.toString(subscription.owner(), ""))
         };
     }
 }

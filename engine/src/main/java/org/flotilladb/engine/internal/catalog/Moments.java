@@ -20,10 +20,12 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 
 /**
  * Converts between the timestamps of one database and the moments that users write: a position, a time or an age. A position has the
- * timestamp in hexadecimal digits, so positions sort like their timestamps, and a mark of the database. Immutable.
+ * timestamp in hexadecimal digits, so positions sort like their timestamps, and a mark of the database. A {@code
+ * ChangeOffset} counts as its position. Immutable.
  */
 public final class Moments {
-    private static final Pattern POSITION = Pattern.compile("([0-7][0-9a-f]{15})-([0-9a-f]{8})");
+    private static final Pattern POSITION =
+            Pattern.compile("([0-7][0-9a-f]{15})-([0-9a-f]{8})(?:/[a-e][0-9a-f]{0,200})?");
     private static final Pattern AGE = Pattern.compile("(\\d{1,9}) *(ms|s|min|h|d)");
     private static final Pattern TIME = Pattern.compile(
             "(\\d{4}-\\d\\d-\\d\\d)(?:[t ](\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?) ?(z|[+-][\\d:]+)?)?");

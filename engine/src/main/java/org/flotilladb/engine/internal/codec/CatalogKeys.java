@@ -195,6 +195,14 @@ public final class CatalogKeys {
                 .toBytes();
     }
 
+    /**
+     * Exists once a subscription with this name was removed. Two bytes of a hash bound the number of such keys, and a collision only
+     * causes a needless RESET.
+     */
+    public static byte[] removedSubscription(long database, String name) {
+        return meta(database, 'b').add('r').addNumber(name.hashCode() & 0xffff).toBytes();
+    }
+
     /** The key of the identity that backups name. It is among the leases, because a restored database gets another one. */
     public static byte[] identity(long database) {
         return meta(database, 'b').add('i').toBytes();

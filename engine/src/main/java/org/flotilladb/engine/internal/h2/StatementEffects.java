@@ -49,7 +49,7 @@ public final class StatementEffects {
     private static final Set<String> LAST_VALUES = Set.of("LASTVAL", "LAST_INSERT_ID", "SCOPE_IDENTITY");
 
     private static final Set<String> HISTORY_FUNCTIONS =
-            Set.of("FLOTILLA_AS_OF", "FLOTILLA_CHANGES", "FLOTILLA_POSITION");
+            Set.of("FLOTILLA_AS_OF", "FLOTILLA_CHANGES", "FLOTILLA_CHANGE_PAGE", "FLOTILLA_POSITION");
 
     private StatementEffects() {}
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.CatalogRow;
 import org.flotilladb.engine.internal.definition.Definition;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 final class TableSelection {
     private final SessionLocal session;
 
+    /** That of the names which have none. */
+    private final String defaultSchema;
+
     /** Empty for all tables. */
     private final List<String> names = new ArrayList<>();
 
@@ -36,14 +40,16 @@ final class TableSelection {
     private final Set<String> missing = new LinkedHashSet<>();
 
     /**
-     * @param arguments each is a text with names between commas, or an array of names. The tables of an array may have been dropped, which
+     * @param schema null for the current one
+     * @param arguments each is a text with names between commas, or an array of them. The tables of an array may have been dropped, which
      *     must not stop a listener of other tables
      */
-    TableSelection(SessionLocal session, Value[] arguments) throws SQLException {
+    TableSelection(SessionLocal session, @Nullable String schema, Value[] arguments) throws SQLException {
         this.session = session;
+        this.defaultSchema = schema == null ? session.getCurrentSchemaName() : schema;
         for (Value argument : arguments) {
             if (argument instanceof ValueArray array) {
-                List.of(array.getList()).forEach(name -> names.add(String.valueOf(name.getString())));
+                List.of(array.getList()).forEach(name -> names.addAll(split(String.valueOf(name.getString()), ',')));
             } else if (argument.getString() == null) {
                 throw SqlErrorConverter.invalid("The name of a table is NULL. Without names, all tables are read.");
             } else {
@@ -84,7 +90,7 @@ final class TableSelection {
 
     private static boolean matches(String written, @Nullable String actual) {
         return written.startsWith("\"")
-                ? actual != null && written.equals('"' + actual.replace("\"", "\"\"") + '"')
+                ? actual != null && written.equals(quoted(actual))
                 : written.equalsIgnoreCase(actual);
     }
 
@@ -93,7 +99,7 @@ final class TableSelection {
         for (String name : names) {
             List<String> parts = split(name, '.');
             boolean isInSchema = parts.size() == 1
-                    ? session.getCurrentSchemaName().equals(schema)
+                    ? defaultSchema.equals(schema)
                     : parts.size() == 2 && matches(parts.get(0), schema);
             if (isInSchema && matches(parts.get(parts.size() - 1), table)) {
                 missing.remove(name);
@@ -104,12 +110,48 @@ final class TableSelection {
     }
 
     /** The same text for each order of the names, and for each case of those without quotes. */
-    String describe() {
-        return names.stream()
-                .map(name -> name.contains("\"") ? name : name.toLowerCase(Locale.ROOT))
-                .distinct()
-                .sorted()
-                .collect(Collectors.joining(", "));
+    String asWritten() {
+        return joined(names.stream().map(TableSelection::folded));
+    }
+
+    /** Like {@link #asWritten}, and the same in each session: only a table of the main schema lacks its schema. */
+    String withSchemas() {
+        String main = written(session.getDatabase().getMainSchema().getName());
+        return joined(names.stream().map(name -> {
+            List<String> parts =
+                    split(name, '.').stream().map(TableSelection::folded).toList();
+            String schema = parts.size() == 1 ? written(defaultSchema) : parts.get(0);
+            String table = parts.get(parts.size() - 1);
+            return parts.size() > 2 ? name : schema.equals(main) ? table : schema + "." + table;
+        }));
+    }
+
+    private static String folded(String name) {
+        return name.contains("\"") ? name : name.toLowerCase(Locale.ROOT);
+    }
+
+    private String written(String identifier) {
+        boolean isPlain = identifier.chars().allMatch(Character::isJavaIdentifierPart)
+                && identifier.equals(session.getDatabase().sysIdentifier(identifier.toUpperCase(Locale.ROOT)));
+        return isPlain ? folded(identifier) : quoted(identifier);
+    }
+
+    private static String quoted(String identifier) {
+        return '"' + identifier.replace("\"", "\"\"") + '"';
+    }
+
+    private static String joined(Stream<String> names) {
+        return names.distinct().sorted().collect(Collectors.joining(", "));
+    }
+
+    /** Whether a GRANT or REVOKE changes the selection, instead of causing an error. */
+    boolean dependsOnRights() {
+        return names.isEmpty() && !session.getUser().isAdmin();
+    }
+
+    /** The present tables that the user may read. */
+    Stream<KeySpaceTable> readable() {
+        return KeySpaceTable.all(session).stream().filter(this::isVisible);
     }
 
     /** Throws if no moment so far has had one of the tables. A mistyped name would otherwise look like a table without changes. */

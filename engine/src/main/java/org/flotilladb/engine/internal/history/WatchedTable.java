@@ -9,7 +9,6 @@ import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.Column;
 import org.h2.value.TypeInfo;
-import org.h2.value.Value;
 
 /**
  * What the changes of a table need of its definition. If two moments have different such records, the table was replaced between them.
@@ -38,11 +37,11 @@ record WatchedTable(
                 key);
     }
 
-    Value rowJson(Row row) {
+    String rowJson(Row row) {
         return RowJson.of(columns, row::getValue);
     }
 
-    Value keyJson(Row row) {
+    String keyJson(Row row) {
         return RowJson.of(
                 keyColumns.stream()
                         .map(column -> column == SearchRow.ROWID_INDEX ? Column.ROWID : columns.get(column))

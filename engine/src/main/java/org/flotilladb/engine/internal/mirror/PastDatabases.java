@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -18,6 +19,9 @@ import org.flotilladb.engine.keyspace.KeySpaceException;
 /** The past states of a database that this process has open. Each is a read-only database with a mirror of its own. Thread-safe. */
 public final class PastDatabases {
     private static final int MAX_OPEN = 64;
+
+    /** Listeners that are behind take turns with their moments, one page at a time. */
+    private static final int FEW_OPEN = 8;
 
     /** H2 calls a function for its columns and again for its rows, and in a join many times. */
     private static final long IDLE_MS = 2000;
@@ -42,6 +46,7 @@ public final class PastDatabases {
         private final FlotillaDatabase database;
         private final CatalogUsers users;
         private int visitors;
+        private long leftNs;
 
         PastState(FlotillaDatabase database, CatalogUsers users) {
             this.database = database;
@@ -86,7 +91,9 @@ public final class PastDatabases {
     public synchronized Visit visit(long timestamp) throws SQLException {
         PastState state = open.get(timestamp);
         if (state == null) {
-            closeIdle();
+            if (open.size() >= FEW_OPEN) {
+                closeIdle();
+            }
             if (open.size() >= MAX_OPEN) {
                 throw new SQLException(
                         "This process reads " + MAX_OPEN + " moments of the past, which is its limit: close some of"
@@ -146,18 +153,27 @@ public final class PastDatabases {
     }
 
     private synchronized void leave(PastState state) {
-        if (--state.visitors == 0) {
-            if (cleanup != null) {
-                cleanup.cancel(false);
-            }
-            cleanup = present.jobs().runEarlier(null, IDLE_MS, this::closeIdle);
+        state.leftNs = System.nanoTime();
+        if (--state.visitors == 0 && cleanup == null) {
+            cleanup = present.jobs().runEarlier(null, IDLE_MS, this::cleanUp);
         }
     }
 
+    private synchronized void cleanUp() {
+        closeIdle(TimeUnit.MILLISECONDS.toNanos(IDLE_MS) / 2);
+        boolean hasIdle = open.values().stream().anyMatch(state -> state.visitors == 0);
+        cleanup = hasIdle ? present.jobs().runEarlier(null, IDLE_MS / 2, this::cleanUp) : null;
+    }
+
     /** An open state holds the safe point. */
-    public synchronized void closeIdle() {
+    public void closeIdle() {
+        closeIdle(0);
+    }
+
+    private synchronized void closeIdle(long minIdleNs) {
+        long nowNs = System.nanoTime();
         List<PastState> idle = new ArrayList<>();
-        open.values().removeIf(state -> state.visitors == 0 && idle.add(state));
+        open.values().removeIf(state -> state.visitors == 0 && nowNs - state.leftNs >= minIdleNs && idle.add(state));
         idle.forEach(PastState::close);
     }
 

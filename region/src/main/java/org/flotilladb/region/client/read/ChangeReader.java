@@ -88,8 +88,7 @@ public final class ChangeReader {
             if (page.hasLocked()) {
                 return afterLock(page.getLocked(), attempt);
             }
-            continueAt(page.getMore() ? page.getResumeKey() : end);
-            resumeTs = page.getResumeTs();
+            continueAt(page.getMore() ? page.getResumeKey() : end, page.getResumeTs());
             return CompletableFuture.completedFuture(page.getChangesList());
         });
     }
@@ -107,7 +106,18 @@ public final class ChangeReader {
                 });
     }
 
-    private void continueAt(ByteString key) {
+    /** The first key of the next page. Requires {@link #hasNext}. */
+    public byte[] nextKey() {
+        return rest.getFirst().getStart().toByteArray();
+    }
+
+    /** The next page omits the newer versions of its first key; 0 if it omits none. */
+    public long nextTs() {
+        return resumeTs;
+    }
+
+    /** Skips the lower keys, and the versions of this key above a timestamp unless that is 0. */
+    public void continueAt(ByteString key, long commitTs) {
         var order = ByteString.unsignedLexicographicalComparator();
         while (!rest.isEmpty() && order.compare(rest.getFirst().getEnd(), key) <= 0) {
             rest.removeFirst();
@@ -115,5 +125,7 @@ public final class ChangeReader {
         if (!rest.isEmpty() && order.compare(rest.getFirst().getStart(), key) < 0) {
             rest.addFirst(rest.removeFirst().toBuilder().setStart(key).build());
         }
+        boolean isAtKey = !rest.isEmpty() && rest.getFirst().getStart().equals(key);
+        resumeTs = isAtKey ? Math.min(commitTs, interval.getReadTs()) : 0;
     }
 }
