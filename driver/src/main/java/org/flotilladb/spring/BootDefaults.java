@@ -1,5 +1,6 @@
 package org.flotilladb.spring;
 
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionBuilder;
@@ -38,6 +39,14 @@ public final class BootDefaults
         if (!beans.containsSingleton(NODES)) {
             beans.registerSingleton(NODES, new NodeLifecycle(beans));
             beans.registerSingleton(LISTENERS, new ChangeMethods(beans));
+            if (beans instanceof BeanDefinitionRegistry registry) {
+                registry.registerBeanDefinition(
+                        "flotillaInitializedDatabase",
+                        BeanDefinitionBuilder.rootBeanDefinition(ChangeMethods.InitializedDatabase.class)
+                                .setLazyInit(true)
+                                .setRole(BeanDefinition.ROLE_INFRASTRUCTURE)
+                                .getBeanDefinition());
+            }
         }
         if (ClassUtils.isPresent(
                         "io.micrometer.core.instrument.binder.MeterBinder", BootDefaults.class.getClassLoader())

@@ -2,26 +2,35 @@ package org.flotilladb.spring;
 
 import java.lang.reflect.Method;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
-import javax.sql.DataSource;
-import org.flotilladb.Changes;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
-import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ApplicationContextException;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ReflectionUtils;
 
-/** Runs the methods with {@link OnChange} as listeners. */
+/** Runs the methods with {@link OnChange} as listeners, while the context runs. Thread-safe. */
 final class ChangeMethods implements SmartLifecycle {
+    private static final Logger LOG = LoggerFactory.getLogger(OnChange.class);
+
     private final ConfigurableListableBeanFactory beans;
-    private final List<Changes.Registration> registrations = new CopyOnWriteArrayList<>();
+
+    /** Null before the first start. */
+    private List<ChangeMethod> methods;
+
+    private volatile boolean isRunning;
+
+    /** A lazy bean. To get it runs the scripts and migrations, also if they are lazy. */
+    @DependsOnDatabaseInitialization
+    static final class InitializedDatabase {}
 
     ChangeMethods(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -34,19 +43,53 @@ final class ChangeMethods implements SmartLifecycle {
     }
 
     @Override
-    public void start() {
-        try {
-            for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-                Class<?> type =
-                        ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
-                if (type != null && !type.getName().startsWith("org.springframework.")) {
-                    annotated(type).forEach(method -> registrations.add(listen(beans.getBean(name), method)));
-                }
-            }
-        } catch (RuntimeException e) {
-            stop();
-            throw e;
+    public boolean isAutoStartup() {
+        return isEnabled("flotilla.listeners.auto-startup");
+    }
+
+    private boolean isEnabled(String property) {
+        Environment environment = beans.getBeanProvider(Environment.class).getIfUnique();
+        return environment == null || environment.getProperty(property, Boolean.class, true);
+    }
+
+    @Override
+    public synchronized void start() {
+        if (isRunning) {
+            return;
         }
+        methods = methods == null ? find() : methods;
+        if (!methods.isEmpty()) {
+            beans.getBeanProvider(InitializedDatabase.class).getIfAvailable();
+        }
+        methods.forEach(this::start);
+        isRunning = true;
+    }
+
+    private void start(ChangeMethod method) {
+        try {
+            method.start();
+        } catch (SQLException | RuntimeException e) {
+            // A test slice turns the auto-configuration off. It may lack the DataSource or the tables, or have another
+            // database.
+            if (isEnabled("spring.boot.enableautoconfiguration")) {
+                stop();
+                throw new ApplicationContextException("Cannot start the listener " + method + ": " + e.getMessage(), e);
+            }
+            LOG.info("The listener {} stays idle in this test slice: {}", method, e.getMessage());
+        }
+    }
+
+    private List<ChangeMethod> find() {
+        List<ChangeMethod> found = new ArrayList<>();
+        for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
+            Class<?> type =
+                    ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
+            if (type != null) {
+                annotated(type)
+                        .forEach(method -> found.add(new ChangeMethod(beans, beans.getBean(name), type, method)));
+            }
+        }
+        return found;
     }
 
     private static List<Method> annotated(Class<?> type) {
@@ -59,46 +102,16 @@ final class ChangeMethods implements SmartLifecycle {
         }
     }
 
-    private Changes.Registration listen(Object bean, Method method) {
-        List<Class<?>> parameters = List.of(method.getParameterTypes());
-        boolean takesBatch = parameters.equals(List.of(Changes.Batch.class));
-        if (!takesBatch && !parameters.equals(List.of(Changes.Change.class))) {
-            throw new ApplicationContextException(
-                    "A method with @OnChange needs one parameter, a Changes.Batch or a Changes.Change: " + method);
-        }
-        Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
-        ReflectionUtils.makeAccessible(invocable);
-        try {
-            return changes(AnnotatedElementUtils.findMergedAnnotation(method, OnChange.class))
-                    .listen(batch -> (takesBatch ? List.of(batch) : batch.changes())
-                            .forEach(argument -> ReflectionUtils.invokeMethod(invocable, bean, argument)));
-        } catch (SQLException e) {
-            throw new ApplicationContextException("Cannot start the listener " + method + ": " + e.getMessage(), e);
-        }
-    }
-
-    private Changes changes(OnChange settings) {
-        DataSource source = settings.dataSource().isEmpty()
-                ? beans.getBean(DataSource.class)
-                : beans.getBean(beans.resolveEmbeddedValue(settings.dataSource()), DataSource.class);
-        Changes changes = Changes.of(source)
-                .tables(Stream.of(settings.tables())
-                        .map(beans::resolveEmbeddedValue)
-                        .toArray(String[]::new))
-                .interval(Duration.ofMillis(settings.intervalMs()));
-        return settings.subscription().isEmpty()
-                ? changes
-                : changes.subscription(beans.resolveEmbeddedValue(settings.subscription()));
-    }
-
     @Override
-    public void stop() {
-        registrations.forEach(Changes.Registration::close);
-        registrations.clear();
+    public synchronized void stop() {
+        if (methods != null) {
+            methods.forEach(ChangeMethod::stop);
+        }
+        isRunning = false;
     }
 
     @Override
     public boolean isRunning() {
-        return !registrations.isEmpty();
+        return isRunning;
     }
 }

@@ -19,15 +19,22 @@ import org.springframework.test.context.MergedContextConfiguration;
 
 /** Replaces the DataSource of a context by {@link ContextDatabases}. Spring shares a context between classes with equal customizers. */
 record SpringDatabaseCustomizer(TemplateRecipe recipe, int nodes) implements ContextCustomizer {
+    static final String LISTENERS_START_WITH_TEST = "flotilla.test.listeners.auto-startup";
+    private static final String LISTENERS_START = "flotilla.listeners.auto-startup";
     private static final String REPLACER = "flotillaTestDataSourceReplacer";
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
         ConfigurableEnvironment environment = context.getEnvironment();
-        // A test slice would replace the DataSource again.
-        environment
-                .getPropertySources()
-                .addFirst(new MapPropertySource("flotillaTest", Map.of("spring.test.database.replace", "NONE")));
+        // A test slice would replace the DataSource again. The listeners start with each test, on its database.
+        Map<String, Object> properties = Map.of(
+                "spring.test.database.replace",
+                "NONE",
+                LISTENERS_START,
+                "false",
+                LISTENERS_START_WITH_TEST,
+                environment.getProperty(LISTENERS_START, "true"));
+        environment.getPropertySources().addFirst(new MapPropertySource("flotillaTest", properties));
         context.getBeanFactory().addBeanPostProcessor(new SameUser());
         // As a bean it runs after the configuration classes are read, so it sees their DataSources.
         ((BeanDefinitionRegistry) context.getBeanFactory())

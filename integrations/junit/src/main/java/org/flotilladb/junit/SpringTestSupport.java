@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.Lifecycle;
 import org.springframework.core.Ordered;
 import org.springframework.core.SpringVersion;
 import org.springframework.test.context.ContextConfigurationAttributes;
@@ -21,6 +23,9 @@ final class SpringTestSupport implements ContextCustomizerFactory, TestExecution
     private static final int ORDER = 3500;
 
     private static final String DATABASES = "org.flotilladb.junit.databases";
+
+    /** The bean that runs the methods with {@code @OnChange}. */
+    private static final String LISTENERS = "flotillaListeners";
 
     @Override
     public int getOrder() {
@@ -70,12 +75,24 @@ final class SpringTestSupport implements ContextCustomizerFactory, TestExecution
             ContextDatabases databases = databases(test);
             test.setAttribute(DATABASES, databases);
             FlotillaExtension.OF_SPRING.set(databases.testBegins());
+            ApplicationContext context = test.getApplicationContext();
+            if (context.containsBean(LISTENERS)) {
+                Lifecycle listeners = context.getBean(LISTENERS, Lifecycle.class);
+                test.setAttribute(LISTENERS, listeners);
+                if (context.getEnvironment()
+                        .getProperty(SpringDatabaseCustomizer.LISTENERS_START_WITH_TEST, Boolean.class, true)) {
+                    listeners.start();
+                }
+            }
         }
     }
 
     @Override
     public void afterTestMethod(TestContext test) throws SQLException {
         FlotillaExtension.OF_SPRING.remove();
+        if (test.removeAttribute(LISTENERS) instanceof Lifecycle listeners) {
+            listeners.stop();
+        }
         if (test.removeAttribute(DATABASES) instanceof ContextDatabases databases) {
             databases.testEnded();
         }

@@ -345,6 +345,7 @@ class ModuleDependencyTest {
                                 "org.flotilladb.driver.health",
                                 "org.flotilladb.driver.metrics",
                                 "io.micrometer..",
+                                SLF4J,
                                 SPRING,
                                 FLYWAY,
                                 LIQUIBASE,
