@@ -29,6 +29,8 @@ public enum Shortcut {
     CHANGED_ROWS_FILE,
     /** The writes of a transaction move to a temporary file. */
     WRITE_FILE,
+    /** A transaction writes a row without its lock, because its locks have used up their memory. */
+    SKIPPED_LOCK,
     /** The writes of a statement share their entry in H2's undo log. */
     SHARED_SAVEPOINT,
     /** A write begins without its timestamp. */

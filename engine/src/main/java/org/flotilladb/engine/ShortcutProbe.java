@@ -26,6 +26,11 @@ public abstract class ShortcutProbe {
         return Integer.MAX_VALUE;
     }
 
+    /** Returns whether transactions behave as if their locks had used up their memory. */
+    protected boolean exhaustsLocks() {
+        return false;
+    }
+
     /** Called for each row that a statement of the user reads. The statement waits for the call. */
     protected Restart readsRow(String user) {
         return Restart.NONE;
@@ -54,6 +59,10 @@ public abstract class ShortcutProbe {
     /** Returns a threshold in conflicts. A probe that lowers the others causes only one conflict in a statement. */
     public static int conflicts(int usual) {
         return rows(Integer.MAX_VALUE) < Integer.MAX_VALUE ? 1 : usual;
+    }
+
+    public static boolean areLocksExhausted() {
+        return IS_ENABLED && installed.exhaustsLocks();
     }
 
     public static Restart atRow(String user) {

@@ -358,6 +358,9 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public boolean skipsLock() {
+        if (ShortcutProbe.areLocksExhausted()) {
+            transaction.stopLocking();
+        }
         return transaction.skipsLock();
     }
 

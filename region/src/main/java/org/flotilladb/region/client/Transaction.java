@@ -667,6 +667,11 @@ public final class Transaction {
         return skipsLocks;
     }
 
+    /** Makes {@link #skipsLock} return true from now on, whatever the memory. */
+    public synchronized void stopLocking() {
+        skipsLocks = true;
+    }
+
     /**
      * Locks a key exclusively in the memory of its Region's leader.
      *

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Change;
@@ -37,12 +38,18 @@ final class ComparedRun implements AutoCloseable {
     private static final int RECORDED_EACH = 11;
     private static final int MAX_TABLE_ROWS = 2 * QueryGrammar.TABLE_ROWS;
 
+    private static final List<String> WRITTEN_TABLES = Stream.of(
+                    QueryGrammar.TABLES, LinkedGrammar.TABLES, List.of("log"))
+            .flatMap(List::stream)
+            .toList();
+
     /** What a test has compared so far. */
     static final class Totals {
         final Map<Shortcut, Integer> statementsWith = new EnumMap<>(Shortcut.class);
         long statements;
         long errors;
         long repeatedInThePast;
+        long checkedCommits;
     }
 
     /** A query, and its rows on H2 when Flotilla was at the position. */
@@ -55,6 +62,8 @@ final class ComparedRun implements AutoCloseable {
     private final String urlOfNeighbor;
     private final Totals totals;
     private final StatementGrammar grammar;
+    private final LinkedGrammar linked;
+    private final long seed;
     private final String user;
     private final int maxRows;
     private final boolean hasSnapshots;
@@ -72,6 +81,11 @@ final class ComparedRun implements AutoCloseable {
 
     private String settings;
 
+    /** Null until the run {@link #records}. */
+    private FedCopy copy;
+
+    private boolean hasSavepoint;
+
     /** Not in the first half of a run in memory, because its first position ends a shortcut of its Store. */
     private boolean records;
 
@@ -85,6 +99,8 @@ final class ComparedRun implements AutoCloseable {
         this.user = random.nextBoolean() ? StatementGrammar.USER : "SA";
         boolean hasTemporary = user.equals("SA") && place != ComparedPlace.FILE && random.nextBoolean();
         this.grammar = new StatementGrammar(random, place != ComparedPlace.SESSION_AT_NODE, hasTemporary);
+        this.linked = new LinkedGrammar(random, place != ComparedPlace.SESSION_AT_NODE);
+        this.seed = seed;
         this.maxRows = List.of(2, 3, 5, 12, Integer.MAX_VALUE).get(random.nextInt(5));
         this.hasSnapshots = random.nextInt(8) == 0;
         this.isLazy = random.nextInt(8) == 0;
@@ -97,6 +113,9 @@ final class ComparedRun implements AutoCloseable {
         for (String sql : grammar.schema()) {
             define(sql);
         }
+        for (String sql : linked.schema(seed)) {
+            define(sql);
+        }
         define("CREATE USER " + Neighbor.USER + " PASSWORD 'p' ADMIN");
         if (maxRows < Integer.MAX_VALUE) {
             execute(admin, "SET MAX_MEMORY_ROWS " + maxRows);
@@ -104,11 +123,16 @@ final class ComparedRun implements AutoCloseable {
         if (random.nextBoolean()) {
             execute(admin, "CALL FLOTILLA_SPLIT('T1', 4, 15)");
             execute(admin, "CALL FLOTILLA_SPLIT('T2', 9)");
+            execute(admin, "CALL FLOTILLA_SPLIT('TREE', 6)");
         }
         connect("");
         for (int round = 0; round < rounds; round++) {
             records = place != ComparedPlace.MEMORY || round >= rounds / 2;
+            if (records && copy == null) {
+                copy = new FedCopy(admin, WRITTEN_TABLES);
+            }
             round();
+            linkedRound();
             if (round == rounds / 3) {
                 changeBesideLongStatement();
             } else if (round == rounds / 2 && place == ComparedPlace.REPLICA) {
@@ -120,7 +144,6 @@ final class ComparedRun implements AutoCloseable {
                 reopen("Oracle");
             }
         }
-        assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
         execute(admin, "CALL FLOTILLA_SPLIT('T1', 7, 11)");
         execute(admin, "DROP TABLE t2, t3 CASCADE");
         repeatRecorded();
@@ -197,9 +220,41 @@ final class ComparedRun implements AutoCloseable {
                     changeDefinitions();
                 }
                 compare(statement);
+                maybeUseSavepoint();
             }
             endTransaction(random.nextInt(3) > 0);
         }
+    }
+
+    /** Runs writes with cascades and triggers, mostly in one transaction, which may come to be beyond its locks. */
+    private void linkedRound() throws Exception {
+        setAutoCommit(random.nextInt(5) == 0);
+        for (Generated statement : linked.story()) {
+            if (random.nextInt(10) == 0) {
+                history.add("/* beyond the locks */");
+                neighbor.exhaustLocks(true);
+            }
+            compare(statement);
+            maybeUseSavepoint();
+        }
+        endTransaction(random.nextInt(5) > 0);
+        neighbor.exhaustLocks(false);
+    }
+
+    private void maybeUseSavepoint() throws SQLException {
+        if (!ours.getAutoCommit() && random.nextInt(5) == 0) {
+            same(hasSavepoint && random.nextInt(4) > 0 ? "ROLLBACK TO SAVEPOINT p" : "SAVEPOINT p");
+            hasSavepoint = true;
+        }
+    }
+
+    /** H2 shows only what queries find. A commit must also leave whole indexes, and changes that lead to its rows. */
+    private void checkCommit() throws SQLException {
+        assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
+        if (copy != null) {
+            assertSame(copy.stored(admin), copy.fed(admin));
+        }
+        totals.checkedCommits++;
     }
 
     private void setAutoCommit(boolean autocommit) throws SQLException {
@@ -218,8 +273,12 @@ final class ComparedRun implements AutoCloseable {
                     connection.rollback();
                 }
             }
+            if (commits) {
+                checkCommit();
+            }
         }
         keepsCatalog = false;
+        hasSavepoint = false;
     }
 
     private void changeDefinitions() throws Exception {
@@ -273,7 +332,7 @@ final class ComparedRun implements AutoCloseable {
                 return execute(fresh, statement.form(), items);
             }
         });
-        String table = statement.written() != null && QueryGrammar.TABLES.contains(statement.written())
+        String table = statement.written() != null && !List.of("log", "own").contains(statement.written())
                 ? statement.written()
                 : QueryGrammar.TABLES.get(random.nextInt(QueryGrammar.TABLES.size()));
         long[] usesBefore = uses();
@@ -299,6 +358,9 @@ final class ComparedRun implements AutoCloseable {
         keepsCatalog |= !ours.getAutoCommit() && (hasSnapshots || isLazy || !statement.onlyReads());
         if (statement.written() != null) {
             compareRows(statement.written());
+            if (ours.getAutoCommit()) {
+                checkCommit();
+            }
         }
     }
 
@@ -317,6 +379,12 @@ final class ComparedRun implements AutoCloseable {
 
     /** Also refills a table that has become too small or too large. */
     private void compareRows(String table) {
+        if (LinkedGrammar.TABLES.contains(table)) {
+            for (String each : table.equals("tree") ? List.of("tree", "leaf") : List.of(table)) {
+                same("SELECT id, a, b, s FROM " + each + " ORDER BY 1");
+            }
+            return;
+        }
         List<String> rows = same("SELECT id, a, b, s, @n FROM " + table + " ORDER BY 1, 2, 3, 4");
         if (!isError(rows) && (rows.size() < MAX_TABLE_ROWS / 4 || rows.size() > MAX_TABLE_ROWS)) {
             same("DELETE FROM " + table);
@@ -367,7 +435,7 @@ final class ComparedRun implements AutoCloseable {
         return !outcome.isEmpty() && outcome.get(0).startsWith("error");
     }
 
-    private static List<String> execute(Connection connection, String sql) throws SQLException {
+    static List<String> execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
             return result(statement);
@@ -417,7 +485,7 @@ final class ComparedRun implements AutoCloseable {
         text.add(place + ", user " + user + ", thresholds " + maxRows + (hasSnapshots ? ", snapshots" : "")
                 + (isLazy ? ", lazy" : ""));
         for (int i = 0; i < history.size(); i++) {
-            if (i >= history.size() - 8 || history.get(i).contains(" VIEW v")) {
+            if (i >= history.size() - 24 || history.get(i).matches("(?s).*( VIEW v|FOREIGN KEY).*")) {
                 text.add(history.get(i));
             }
         }

@@ -31,6 +31,7 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor();
     private final AtomicInteger rowsRead = new AtomicInteger();
     private volatile int disturbedRow;
+    private volatile boolean exhaustsLocks;
     private volatile Callable<Restart> disturbance;
 
     Neighbor(Connection connection, Random random, int maxRows) throws SQLException {
@@ -44,6 +45,16 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
     @Override
     protected int maxRows() {
         return maxRows;
+    }
+
+    @Override
+    protected boolean exhaustsLocks() {
+        return exhaustsLocks;
+    }
+
+    /** The neighbor writes nothing meanwhile, because a transaction without locks would fail at its commit. */
+    void exhaustLocks(boolean exhausts) {
+        exhaustsLocks = exhausts;
     }
 
     @Override
@@ -66,7 +77,7 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
      * @param writes false if a commit of the neighbor would be an error of the application's transaction
      */
     <T> T disturb(String table, boolean writes, Callable<T> statement) throws Exception {
-        int kind = random.nextInt(writes ? 12 : 8);
+        int kind = random.nextInt(writes && !exhaustsLocks ? 12 : 8);
         int id = 1 + random.nextInt(6);
         String view = "v" + (1 + random.nextInt(4));
         rowsRead.set(0);

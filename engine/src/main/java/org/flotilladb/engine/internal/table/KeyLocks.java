@@ -154,7 +154,7 @@ public final class KeyLocks {
             // The first row is newer than the reads of the others. The statement runs again without locks.
             throw new KeySpaceException(FailureKind.CONFLICT, "another transaction has changed a row of the statement");
         }
-        return needs && (hasLockingClause(session) || !tx.skipsLock());
+        return needs && (hasLockingClause(session) || !Shortcut.SKIPPED_LOCK.countIf(tx.skipsLock()));
     }
 
     /** Sets the grouping for the next statement, which must be able to run again. */
