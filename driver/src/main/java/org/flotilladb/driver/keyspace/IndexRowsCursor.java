@@ -79,7 +79,7 @@ final class IndexRowsCursor implements ReferenceCursor {
         byte[] key = Arrays.copyOf(rowPrefix, rowPrefix.length + entry.value().length);
         System.arraycopy(entry.value(), 0, key, rowPrefix.length, entry.value().length);
         byte[] row = rows.get(key);
-        if (row == null || transaction.buffer().writes(key)) {
+        if (row == null || transaction.buffer().isWritten(key)) {
             return null;
         }
         transaction.dependOn(key);

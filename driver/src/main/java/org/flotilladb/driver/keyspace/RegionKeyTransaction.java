@@ -235,7 +235,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     @Override
     public boolean buffers(byte[] key) {
-        return transaction.buffer().writes(key);
+        return transaction.buffer().isWritten(key);
     }
 
     @Override

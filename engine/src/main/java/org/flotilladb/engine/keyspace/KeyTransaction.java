@@ -82,7 +82,7 @@ public interface KeyTransaction {
      */
     List<byte[]> peekAll(List<byte[]> keys);
 
-    /** Whether this transaction has written the key, so that {@link #get} needs no request. */
+    /** Whether this transaction has written or deleted the key, also its own insert, so that {@link #get} needs no request. */
     boolean buffers(byte[] key);
 
     /**

@@ -56,7 +56,7 @@ public final class CommitMarkers {
     public boolean shows(CommitMarker marker, Transaction transaction) {
         return !transaction.isOver()
                 && marker.startTs == transaction.startTs()
-                && transaction.buffer().writes(marker.key);
+                && transaction.buffer().changesAtCommit(marker.key);
     }
 
     /**

@@ -50,8 +50,8 @@ public final class PushdownReads {
     private static boolean canSend(Transaction transaction, int clusterVersion, byte[] start, byte[] end) {
         return !transaction.client().hasLocalNode()
                 && transaction.client().placement().clusterVersion() >= clusterVersion
-                && !(transaction.buffer().hasWrites()
-                        && transaction.buffer().scan(start, end, false).next());
+                && (transaction.buffer().isEmpty()
+                        || !transaction.buffer().scan(start, end, false).next());
     }
 
     /** The end of the part of {@code [start, end)} that is probably in the Region of {@code start}. */

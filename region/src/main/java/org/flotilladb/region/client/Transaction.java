@@ -51,6 +51,7 @@ public final class Transaction {
 
     private long startTs;
     private long readTs;
+    private long firstReadTs;
     private long highestReadTs;
     private long startedNs;
     /** Whether the Placement Driver keeps the versions that this transaction may read. */
@@ -357,6 +358,7 @@ public final class Transaction {
 
     private synchronized void useReadTs(long ts) {
         readTs = ts;
+        firstReadTs = firstReadTs == 0 ? ts : firstReadTs;
         // The timestamp was requested after those reads, so it is above the versions that they returned.
         readsNewerVersions = false;
         noteReadTs(ts);
@@ -446,7 +448,7 @@ public final class Transaction {
     /** The value of a key including buffered writes, or null. Complete on return if this process has the value. */
     public CompletableFuture<byte[]> get(byte[] key) {
         WriteBuffer.Change own = buffer().get(key);
-        if (own != null && own.writes()) {
+        if (own != null && own.isWritten()) {
             return CompletableFuture.completedFuture(own.value());
         }
         addReadKey(key);
@@ -486,7 +488,7 @@ public final class Transaction {
         for (int i = 0; i < keys.size(); i++) {
             byte[] key = keys.get(i);
             WriteBuffer.Change own = merged ? buffer().get(key) : null;
-            if (own != null && own.writes()) {
+            if (own != null && own.isWritten()) {
                 values.set(i, own.value());
                 continue;
             }
@@ -556,8 +558,8 @@ public final class Transaction {
      * start timestamp.
      */
     synchronized long writeTs() {
-        if (skipsLocks) {
-            return 0;
+        if (skipsLocks && firstReadTs != 0) {
+            return firstReadTs > startTs ? firstReadTs : 0;
         }
         if (late != null) {
             return LateTimestamps.PENDING;
@@ -658,8 +660,8 @@ public final class Transaction {
 
     /**
      * Returns whether the caller should write a key without locking it first, because the locks have used up their memory. From then on,
-     * the commit checks each new key for versions above the start timestamp. The timestamp of the statement would not do: a trigger may
-     * have taken a newer one since the key was read.
+     * the commit checks each new key for versions above the first read timestamp. That of the statement would not do: a trigger may
+     * have taken a newer one since the key was read. The start timestamp may be a spare one from before the session's last commit.
      */
     public synchronized boolean skipsLock() {
         // The caller may have collected a part that it has not locked yet.
@@ -680,7 +682,7 @@ public final class Transaction {
      */
     public CompletableFuture<byte[]> lock(byte[] key, long waitMs) {
         WriteBuffer.Change own = buffer().get(key);
-        if (own != null && own.writes() && own.held()) {
+        if (own != null && own.isWritten() && own.held()) {
             return CompletableFuture.completedFuture(own.value());
         }
         return locks.lock(key, waitMs, false, null).thenApply(LockedRow::value);

@@ -508,7 +508,7 @@ final class TransactionLocks {
             } else if (!attempt.inserts) {
                 buffer.lock(key, forUpdateTs);
                 WriteBuffer.Change own = buffer.get(key);
-                newest = own != null && own.writes() ? own.value() : newest;
+                newest = own != null && own.isWritten() ? own.value() : newest;
             } else if (!exists) {
                 buffer.lockInserted(key, forUpdateTs, forUpdateTs > attempt.firstTs);
             } else if (!buffer.holds(key)) {

@@ -17,9 +17,12 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.sqltests.comparison.ComparedPlace.Nodes;
@@ -84,6 +87,9 @@ final class ComparedRun implements AutoCloseable {
     /** Null until the run {@link #records}. */
     private FedCopy copy;
 
+    /** The tables that were written since the last check of a commit. */
+    private final Set<String> written = new TreeSet<>();
+
     private boolean hasSavepoint;
 
     /** Not in the first half of a run in memory, because its first position ends a shortcut of its Store. */
@@ -116,6 +122,7 @@ final class ComparedRun implements AutoCloseable {
         for (String sql : linked.schema(seed)) {
             define(sql);
         }
+        execute(h2Admin, LinkedGrammar.triggersOfReference());
         define("CREATE USER " + Neighbor.USER + " PASSWORD 'p' ADMIN");
         if (maxRows < Integer.MAX_VALUE) {
             execute(admin, "SET MAX_MEMORY_ROWS " + maxRows);
@@ -144,6 +151,7 @@ final class ComparedRun implements AutoCloseable {
                 reopen("Oracle");
             }
         }
+        checkIndexes("");
         execute(admin, "CALL FLOTILLA_SPLIT('T1', 7, 11)");
         execute(admin, "DROP TABLE t2, t3 CASCADE");
         repeatRecorded();
@@ -250,11 +258,25 @@ final class ComparedRun implements AutoCloseable {
 
     /** H2 shows only what queries find. A commit must also leave whole indexes, and changes that lead to its rows. */
     private void checkCommit() throws SQLException {
-        assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK() WHERE DAMAGE"));
-        if (copy != null) {
-            assertSame(copy.stored(admin), copy.fed(admin));
+        written.retainAll(WRITTEN_TABLES);
+        if (written.isEmpty()) {
+            return;
         }
+        for (String table : written) {
+            checkIndexes("'" + table.toUpperCase(Locale.ROOT) + "'");
+        }
+        if (copy != null) {
+            copy.follow(admin);
+            for (String table : written) {
+                assertSame(FedCopy.stored(admin, table), copy.rows(table));
+            }
+        }
+        written.clear();
         totals.checkedCommits++;
+    }
+
+    private void checkIndexes(String table) throws SQLException {
+        assertEquals(List.of(), execute(admin, "SELECT MESSAGE FROM FLOTILLA_CHECK(" + table + ") WHERE DAMAGE"));
     }
 
     private void setAutoCommit(boolean autocommit) throws SQLException {
@@ -319,6 +341,12 @@ final class ComparedRun implements AutoCloseable {
                 endTransaction(random.nextInt(3) > 0);
             }
         }
+        for (int i = 1; i <= 40; i++) {
+            compare(new Generated("INSERT INTO log (id, a) VALUES (?, ?)", Form.BATCH, i % 8 == 0 ? "log" : null));
+            if (i % 8 == 0) {
+                endTransaction(true);
+            }
+        }
     }
 
     private void compare(Generated statement) throws Exception {
@@ -357,6 +385,7 @@ final class ComparedRun implements AutoCloseable {
         }
         keepsCatalog |= !ours.getAutoCommit() && (hasSnapshots || isLazy || !statement.onlyReads());
         if (statement.written() != null) {
+            written.addAll(LinkedGrammar.reachedBy(statement.written()));
             compareRows(statement.written());
             if (ours.getAutoCommit()) {
                 checkCommit();
@@ -380,7 +409,7 @@ final class ComparedRun implements AutoCloseable {
     /** Also refills a table that has become too small or too large. */
     private void compareRows(String table) {
         if (LinkedGrammar.TABLES.contains(table)) {
-            for (String each : table.equals("tree") ? List.of("tree", "leaf") : List.of(table)) {
+            for (String each : LinkedGrammar.reachedBy(table)) {
                 same("SELECT id, a, b, s FROM " + each + " ORDER BY 1");
             }
             return;
@@ -485,7 +514,7 @@ final class ComparedRun implements AutoCloseable {
         text.add(place + ", user " + user + ", thresholds " + maxRows + (hasSnapshots ? ", snapshots" : "")
                 + (isLazy ? ", lazy" : ""));
         for (int i = 0; i < history.size(); i++) {
-            if (i >= history.size() - 24 || history.get(i).matches("(?s).*( VIEW v|FOREIGN KEY).*")) {
+            if (i >= history.size() - 24 || history.get(i).matches("(?s)/.*( VIEW v|FOREIGN KEY).*")) {
                 text.add(history.get(i));
             }
         }

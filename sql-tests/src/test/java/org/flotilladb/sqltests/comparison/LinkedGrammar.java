@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Form;
 import org.flotilladb.sqltests.comparison.StatementGrammar.Generated;
 import org.h2.api.Trigger;
@@ -43,7 +44,8 @@ public final class LinkedGrammar {
             if (before == null && b(after) == 1) {
                 run(connection, "DELETE FROM fired WHERE id = %d + 1", after);
             } else if (after == null && b(before) == 1) {
-                run(connection, "UPDATE fired SET b = 0, s = NULL WHERE id = %d - 1", before);
+                // H2 would run its DELETE twice if the trigger changed a row that it has already collected.
+                run(connection, "UPDATE fired SET b = 0, s = NULL WHERE id = %d + 1", before);
             }
         }
     }
@@ -65,6 +67,24 @@ public final class LinkedGrammar {
                         after);
             }
         }
+    }
+
+    /**
+     * A cascade of H2 misses the rows that its statement has written, and leaves them without a parent. It finds them after any statement
+     * of a trigger, which ends the snapshot.
+     */
+    public static final class EndsSnapshot implements Trigger {
+        @Override
+        public void fire(Connection connection, Object[] before, Object[] after) throws SQLException {
+            run(connection, "CALL %d", before == null ? after : before);
+        }
+    }
+
+    static String triggersOfReference() {
+        return TABLES.stream()
+                .map(table -> "CREATE TRIGGER " + table + " AFTER INSERT, UPDATE, DELETE ON " + table
+                        + " FOR EACH ROW CALL '" + EndsSnapshot.class.getName() + "'")
+                .collect(Collectors.joining("; "));
     }
 
     private static int b(Object[] row) {
@@ -103,6 +123,11 @@ public final class LinkedGrammar {
     private static String actions(long turn) {
         return " ON DELETE " + ACTIONS.get(Math.floorMod(turn, ACTIONS.size())) + " ON UPDATE "
                 + ACTIONS.get(Math.floorMod(2 * turn, ACTIONS.size()));
+    }
+
+    /** Returns the tables whose rows a write of this one may change. */
+    static List<String> reachedBy(String table) {
+        return table.equals("tree") ? List.of("tree", "leaf") : List.of(table);
     }
 
     /** Returns statements that replace a few rows of a table with a chain of parents and children, and then work on them. */

@@ -53,6 +53,22 @@ class ShortcutComparisonTest {
         }
     }
 
+    /** When H2 has mended this, the reference needs no triggers of its own. */
+    @Test
+    void h2CascadeMissesRowsThatItsStatementHasWritten() throws SQLException {
+        try (Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            ComparedRun.execute(
+                    h2,
+                    "CREATE TABLE tree (id INT PRIMARY KEY, parent INT REFERENCES tree ON DELETE CASCADE);"
+                            + " INSERT INTO tree VALUES (1, NULL), (2, NULL)");
+            ComparedRun.execute(
+                    h2,
+                    "MERGE INTO tree USING (VALUES 2, 1) u(n) ON id = n WHEN MATCHED AND n = 1 THEN DELETE"
+                            + " WHEN MATCHED THEN UPDATE SET parent = 1");
+            assertEquals(List.of("2|1"), ComparedRun.execute(h2, "SELECT * FROM tree"));
+        }
+    }
+
     /** Which shortcut a statement takes also depends on leases and races. So the test goes on, within a limit, while one is rare. */
     @Test
     void statementsWithEachShortcutBehaveAsOnH2(@TempDir Path folder) throws Exception {
@@ -75,6 +91,7 @@ class ShortcutComparisonTest {
         assertTrue(failures.isEmpty(), () -> String.join("\n\n", failures));
         assertEquals(List.of(), rare(totals), "too few statements have used these shortcuts: extend the grammar");
         assertTrue(totals.repeatedInThePast > totals.statements / 500, "too few queries were repeated in the past");
+        assertTrue(totals.checkedCommits > totals.statements / 10, "too few commits were checked");
         assertTrue(totals.errors < totals.statements / 5, "too many statements fail on H2, too");
     }
 

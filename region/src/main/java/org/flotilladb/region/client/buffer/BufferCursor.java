@@ -17,7 +17,7 @@ public final class BufferCursor {
     /** Moves to the next row. Returns false after the last one. */
     public boolean next() {
         for (BufferedWrite write = writes.next(); write != null; write = writes.next()) {
-            if (WriteBuffer.writes(write.kind())) {
+            if (WriteBuffer.decidesValue(write)) {
                 key = write.key();
                 value = write.value().get();
                 return true;

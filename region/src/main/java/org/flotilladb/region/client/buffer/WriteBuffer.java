@@ -36,13 +36,10 @@ public final class WriteBuffer {
      *
      * @param forUpdateTs a version above this timestamp is a conflict; 0 for the start timestamp
      * @param held whether the key is locked in the memory of its leader
+     * @param kind what the commit sends. It does not tell the state of the key: a LOCK may stand for a deleted row
+     * @param isWritten whether the transaction reads {@code value} in place of the stored version
      */
-    public record Change(MutationKind kind, byte[] value, long forUpdateTs, boolean held) {
-        /** Whether the change affects the reads of this transaction. */
-        public boolean writes() {
-            return WriteBuffer.writes(kind);
-        }
-    }
+    public record Change(MutationKind kind, byte[] value, long forUpdateTs, boolean held, boolean isWritten) {}
 
     private final TransactionMemory memory;
     private final WriteHistory history = new WriteHistory();
@@ -65,11 +62,20 @@ public final class WriteBuffer {
         this.memory = memory;
     }
 
+    /** Whether a mutation of this kind changes the stored value. */
     public static boolean writes(MutationKind kind) {
         return kind == MutationKind.PUT
                 || kind == MutationKind.INSERT
                 || kind == MutationKind.DELETE
                 || kind == MutationKind.DROP_RANGE;
+    }
+
+    /**
+     * Whether a write of the history decides the value of its key. A LOCK there says that the key is absent: the transaction has deleted
+     * its own insert, or touched an unused key. The locks of existing rows are not in the history.
+     */
+    static boolean decidesValue(BufferedWrite write) {
+        return write != null && write.kind() != MutationKind.SHARED_LOCK;
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------
@@ -104,7 +110,7 @@ public final class WriteBuffer {
     public Change get(byte[] key) {
         Change change = isEmpty() ? null : change(key, history.find(key), held.get(key), true);
         return change != null && !change.held && insertLocks.contains(key)
-                ? new Change(change.kind, change.value, change.forUpdateTs, true)
+                ? new Change(change.kind, change.value, change.forUpdateTs, true, change.isWritten)
                 : change;
     }
 
@@ -134,22 +140,28 @@ public final class WriteBuffer {
         return key != null && Arrays.equals(prefix, Arrays.copyOf(key, prefix.length));
     }
 
-    /** Whether this transaction has written the key. */
-    public boolean writes(byte[] key) {
+    /** Whether this transaction has written or deleted the key, also if its writes cancel out. */
+    public boolean isWritten(byte[] key) {
+        return decidesValue(history.find(key));
+    }
+
+    /** Whether the commit changes the stored value of the key. */
+    public boolean changesAtCommit(byte[] key) {
         BufferedWrite write = history.find(key);
         return write != null && writes(write.kind());
     }
 
     private Change change(byte[] key, BufferedWrite write, Long lockedTs, boolean withValue) {
         if (write == null) {
-            return lockedTs == null ? null : new Change(MutationKind.LOCK, null, lockedTs, true);
+            return lockedTs == null ? null : new Change(MutationKind.LOCK, null, lockedTs, true, false);
         }
         MutationKind kind = write.kind();
         return new Change(
                 lockedTs != null && kind == MutationKind.SHARED_LOCK ? MutationKind.LOCK : kind,
                 withValue ? write.value().get() : null,
                 insertLocks.forUpdateTs(key, write.forUpdateTs()),
-                lockedTs != null);
+                lockedTs != null,
+                decidesValue(write));
     }
 
     /** Rows written in {@code [start, end)}; a null or empty end means no upper bound. */
@@ -187,9 +199,12 @@ public final class WriteBuffer {
         write(key, replaces ? MutationKind.PUT : MutationKind.INSERT, value, ts(before, forUpdateTs));
     }
 
+    /** The commit has nothing to delete for an own insert. It still checks the key for conflicts, as a lock. */
     public void delete(byte[] key, long forUpdateTs) {
         Change before = before(key);
-        boolean own = before != null && before.kind == MutationKind.INSERT;
+        boolean own = before != null
+                && before.isWritten
+                && (before.kind == MutationKind.INSERT || before.kind == MutationKind.LOCK);
         write(key, own ? MutationKind.LOCK : MutationKind.DELETE, null, ts(before, forUpdateTs));
     }
 

@@ -45,6 +45,9 @@ class WriteBufferTest {
         "insert@0 put@0, INSERT, 0",
         "delete@0 insert@0, PUT, 0",
         "insert@0 delete@0, LOCK, 0",
+        "insert@0 delete@0 delete@0, LOCK, 0",
+        "insert@0 delete@0 insert@0, INSERT, 0",
+        "lock@150 delete@150, DELETE, 150",
         "put@0 delete@0, DELETE, 0",
         "lock@150 put@150, PUT, 150",
         "put@0 shared@0, PUT, 0",
@@ -62,6 +65,26 @@ class WriteBufferTest {
         Mutation mutation = buffer.mutations(true).next();
         assertEquals(kind, mutation.getKind());
         assertEquals(forUpdateTs, mutation.getForUpdateTs());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletedInsertReadsAsDeletedAlthoughItsCommitOnlyLocks(boolean spills) {
+        memory.spillTo(spills ? space : null);
+        buffer.lock(bytes("a"), 0);
+        buffer.lockShared(bytes("b"), 0);
+        buffer.insert(bytes("k"), bytes("1"), 0);
+        long inserted = buffer.mark();
+        buffer.delete(bytes("k"), 0);
+        buffer.spill();
+
+        assertTrue(buffer.isWritten(bytes("k")) && buffer.get(bytes("k")).isWritten());
+        assertFalse(buffer.changesAtCommit(bytes("k")));
+        assertFalse(buffer.get(bytes("a")).isWritten() || buffer.get(bytes("b")).isWritten());
+        assertEquals("[k=null]", at(buffer.mark()));
+        buffer.rollbackTo(inserted);
+        assertEquals("[k=1]", at(buffer.mark()));
+        buffer.giveBack();
     }
 
     @Test
@@ -335,7 +358,7 @@ class WriteBufferTest {
         buffer.beginCommit();
         assertEquals(
                 List.of(false, true, false),
-                List.of(buffer.writes(number(0)), buffer.writes(number(1)), buffer.writes(number(2))));
+                List.of(buffer.isWritten(number(0)), buffer.isWritten(number(1)), buffer.isWritten(number(2))));
     }
 
     private static byte[] number(int key) {
@@ -376,7 +399,7 @@ class WriteBufferTest {
         assertTrue(failure.getMessage().contains("would hold 1.1 MB, and the limit is 1.0 MB"), failure.getMessage());
         assertTrue(failure.getMessage().contains("MAX_TRANSACTION_BYTES"), failure.getMessage());
         assertEquals(mark, buffer.mark());
-        assertFalse(buffer.writes(bytes("k3")));
+        assertFalse(buffer.isWritten(bytes("k3")));
         buffer.rollbackTo(0);
         buffer.put(bytes("k3"), large, 0);
     }
