@@ -28,7 +28,6 @@ import java.util.function.Consumer;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.DatabaseJobs;
 import org.flotilladb.engine.JobInserts;
-import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SessionControl;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.backup.DatabaseBackups;
@@ -129,44 +128,30 @@ public final class FlotillaConnection implements Connection {
      */
     <T> T execute(Object by, String sql, int timeoutSeconds, SqlSession.SqlWork<T> work) throws SQLException {
         SqlSession open = sessionWithHeap();
-        return run(by, sql, timeoutSeconds, () -> open.execute(sql, work));
+        return run(by, timeoutSeconds, () -> open.execute(sql, work));
     }
 
-    private <T> T run(Object by, String sql, int timeoutSeconds, StatementExecutor.Work<T> work) throws SQLException {
-        boolean mayNotEnd = session instanceof MovableSession
-                && (by instanceof FlotillaStatement statement
-                        ? statement.mayHaveConstantMatch(sql)
-                        : ConstantMatches.mayBeIn(sql));
-        // A node answers its client without the thread of the statement.
-        StatementExecutor.Work<T> guarded = !mayNotEnd
-                ? work
-                : health == null ? statements.limited(work) : statements.apart(statements.limited(work));
-        try {
-            return statements.run(by, timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, guarded);
-        } finally {
-            if (mayNotEnd && statements.isAbandoned()) {
-                breakOff("A cancelled statement could not be interrupted");
-            }
-        }
+    private <T> T run(Object by, int timeoutSeconds, StatementExecutor.Work<T> work) throws SQLException {
+        return statements.run(by, timeoutSeconds * 1000L, networkTimeoutMs, this::networkTimedOut, work);
     }
 
     /** Runs work that prepares a statement. */
     <T> T prepare(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
         SqlSession open = sessionWithHeap();
-        return run(by, sql, 0, () -> open.prepare(sql, work));
+        return run(by, 0, () -> open.prepare(sql, work));
     }
 
     /** The same for a statement whose execution will check the catalog. */
     <T> T prepareKnown(Object by, String sql, SqlSession.SqlWork<T> work) throws SQLException {
         SqlSession open = sessionWithHeap();
-        return run(by, sql, 0, () -> open.prepareKnown(sql, work));
+        return run(by, 0, () -> open.prepareKnown(sql, work));
     }
 
     /** Runs many executions of a statement together. Returns empty if they must run one by one. */
     <T> Optional<T> executeTogether(Object by, String sql, int count, int timeoutSeconds, SqlSession.SqlWork<T> items)
             throws SQLException {
         SqlSession open = sessionWithHeap();
-        return run(by, sql, timeoutSeconds, () -> open.executeTogether(sql, count, items));
+        return run(by, timeoutSeconds, () -> open.executeTogether(sql, count, items));
     }
 
     /** Runs an operation that is no statement of the user, with the network timeout. */

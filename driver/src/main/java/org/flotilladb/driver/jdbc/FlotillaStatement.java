@@ -37,11 +37,6 @@ class FlotillaStatement implements Statement {
     /** Whether the statement of H2 may have the columns and types of an outdated catalog. */
     private boolean mayBeOutdated;
 
-    /** The last text of {@link #mayHaveConstantMatch}, and its result. */
-    private String examinedSql;
-
-    private boolean hasConstantMatch;
-
     private int queryTimeoutSeconds;
     private long maxRows;
     private int fetchSize;
@@ -131,16 +126,6 @@ class FlotillaStatement implements Statement {
     final PreparedStatement planned(Statement h2) throws SQLException {
         connection.session().refreshPlan(h2);
         return (PreparedStatement) h2;
-    }
-
-    /** Compares by identity: a prepared statement passes the same object each time. */
-    @SuppressWarnings({"StringEquality", "ReferenceEquality"})
-    final boolean mayHaveConstantMatch(String sql) {
-        if (sql != examinedSql) {
-            hasConstantMatch = !PlainTexts.contains(sql) && ConstantMatches.mayBeIn(sql);
-            examinedSql = sql;
-        }
-        return hasConstantMatch;
     }
 
     final void prepareKnown(String sql) throws SQLException {

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.flotilladb.driver.csv.CsvCalls;
 
-/** Remembers the texts that the driver neither translates, rejects nor limits, so that it searches each of them once. Thread-safe. */
+/** Remembers the texts that the driver neither translates nor rejects, so that it searches each of them once. Thread-safe. */
 final class PlainTexts {
     private static final int SLOTS = 1 << 14;
 
@@ -14,8 +14,8 @@ final class PlainTexts {
 
     private PlainTexts() {}
 
-    static boolean contains(String sql) {
-        WeakReference<String> known = sql == null ? null : TEXTS.get(sql.hashCode() & (SLOTS - 1));
+    private static boolean contains(String sql) {
+        WeakReference<String> known = TEXTS.get(sql.hashCode() & (SLOTS - 1));
         return known != null && sql.equals(known.get());
     }
 
@@ -26,7 +26,7 @@ final class PlainTexts {
         }
         String text = BackupStatements.forH2(CsvCalls.forH2(sql));
         UnsupportedStatements.check(text);
-        if (text.equals(sql) && !ConstantMatches.mayBeIn(sql)) {
+        if (text.equals(sql)) {
             TEXTS.set(sql.hashCode() & (SLOTS - 1), new WeakReference<>(sql));
         }
         return text;

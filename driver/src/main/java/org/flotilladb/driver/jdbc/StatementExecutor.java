@@ -2,18 +2,14 @@ package org.flotilladb.driver.jdbc;
 
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.flotilladb.driver.keyspace.CancellableWait;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.proto.CallerThread;
-import org.h2.api.ErrorCode;
 import org.h2.engine.Session;
 import org.h2.engine.SessionLocal;
 import org.h2.jdbc.JdbcConnection;
@@ -25,9 +21,7 @@ import org.h2.message.DbException;
  */
 final class StatementExecutor {
     /** How long a cancelled statement may still compute before its session is given up. */
-    private static final long GRACE_MS = 1000;
-
-    private static final long POLL_MS = 50;
+    private static final long GRACE_MS = 2000;
 
     private final SqlSession session;
     private final CancellableWait waitGuard = new CancellableWait();
@@ -40,9 +34,6 @@ final class StatementExecutor {
     private Object owner;
     private boolean cancelled;
     private String broken;
-
-    /** Completes when an abandoned statement has ended; null unless there is one. */
-    private volatile CompletableFuture<?> abandoned;
 
     StatementExecutor(SqlSession session) {
         this.session = session;
@@ -90,84 +81,6 @@ final class StatementExecutor {
             }
         } finally {
             lock.unlock();
-        }
-    }
-
-    /** Prepares the work of a statement with {@link ConstantMatches}, for {@link #run}. */
-    <T> Work<T> limited(Work<T> work) {
-        return () -> ConstantMatches.run(this::isStopped, work);
-    }
-
-    /** Lets such work run on a thread of its own, so that the caller returns after a cancellation. */
-    <T> Work<T> apart(Work<T> work) {
-        return () -> {
-            CompletableFuture<T> result = new CompletableFuture<>();
-            Thread worker = new Thread(
-                    () -> {
-                        waitGuard.join();
-                        try {
-                            result.complete(work.run());
-                        } catch (SQLException | RuntimeException | Error e) {
-                            result.completeExceptionally(e);
-                        }
-                    },
-                    "flotilla-match");
-            worker.setDaemon(true);
-            worker.start();
-            return await(result, worker);
-        };
-    }
-
-    private <T> T await(CompletableFuture<T> result, Thread worker) throws SQLException {
-        boolean isInterrupted = false;
-        try {
-            for (long stoppedMs = 0; ; stoppedMs += isStopped() ? POLL_MS : 0) {
-                try {
-                    return result.get(POLL_MS, TimeUnit.MILLISECONDS);
-                } catch (InterruptedException e) {
-                    isInterrupted = true;
-                    worker.interrupt();
-                } catch (TimeoutException e) {
-                    if (stoppedMs >= GRACE_MS && ConstantMatches.isMatching(worker)) {
-                        abandon(result, worker);
-                    }
-                }
-            }
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof SQLException failure) {
-                throw failure;
-            }
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw (RuntimeException) e.getCause();
-        } finally {
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
-    private void abandon(CompletableFuture<?> result, Thread worker) throws SQLException {
-        abandoned = result;
-        ((MovableSession) session).abandon();
-        // Otherwise the statement may have begun to commit in between, and must report its own outcome.
-        if (ConstantMatches.isMatching(worker)) {
-            throw new SQLException(
-                    "The statement was cancelled, but its LIKE or regular expression on a constant cannot be interrupted. The transaction was rolled back, and the connection is closed: open another one.",
-                    "57014",
-                    ErrorCode.STATEMENT_WAS_CANCELED);
-        }
-    }
-
-    /** Whether the session can run no further statement. */
-    boolean isAbandoned() {
-        return abandoned != null;
-    }
-
-    private boolean isStopped() {
-        synchronized (state) {
-            return cancelled || broken != null;
         }
     }
 
@@ -219,7 +132,7 @@ final class StatementExecutor {
     private void operationEnded() {
         synchronized (state) {
             owner = null;
-            if (cancelled && abandoned == null) {
+            if (cancelled) {
                 clearCancellation();
             }
         }
@@ -275,11 +188,7 @@ final class StatementExecutor {
             lockAfterCancellation();
         }
         try {
-            if (abandoned == null) {
-                session.close();
-            } else {
-                var unused = abandoned.whenComplete((result, failure) -> session.close());
-            }
+            session.close();
         } finally {
             lock.unlock();
         }
@@ -288,7 +197,7 @@ final class StatementExecutor {
     /** A statement that does not end must not keep its locks. */
     private void lockAfterCancellation() {
         try {
-            if (lock.tryLock(2 * GRACE_MS, TimeUnit.MILLISECONDS)) {
+            if (lock.tryLock(GRACE_MS, TimeUnit.MILLISECONDS)) {
                 return;
             }
             if (session instanceof MovableSession local) {

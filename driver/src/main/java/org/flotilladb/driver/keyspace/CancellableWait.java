@@ -20,16 +20,9 @@ public final class CancellableWait {
     private boolean cancelled;
     private String broken;
     private volatile boolean isInterrupted;
-    private Thread caller;
 
     static CancellableWait current() {
         return CURRENT.get();
-    }
-
-    /** Returns the thread that has called the driver. Another one may have {@link #join joined} its statement. */
-    static Thread caller() {
-        CancellableWait wait = CURRENT.get();
-        return wait == null ? Thread.currentThread() : wait.caller;
     }
 
     /** Makes the waits of the calling thread cancellable. */
@@ -37,13 +30,7 @@ public final class CancellableWait {
         synchronized (this) {
             cancelled = false;
             isInterrupted = false;
-            caller = Thread.currentThread();
         }
-        CURRENT.set(this);
-    }
-
-    /** Lets another thread continue the statement, without clearing its cancellation. */
-    public void join() {
         CURRENT.set(this);
     }
 

@@ -376,7 +376,7 @@ final class RegionKeyTransaction implements KeyTransaction {
         scope.requireWrite(key);
         requireTimestamp();
         return lockCall(() ->
-                transaction.lockForUpdate(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs, CancellableWait.caller()));
+                transaction.lockForUpdate(key, waitMs < 0 ? mode.lockTimeoutMs() : waitMs, Thread.currentThread()));
     }
 
     @Override
@@ -456,7 +456,7 @@ final class RegionKeyTransaction implements KeyTransaction {
 
     private Void awaitCommit() {
         long lockWaitMs = mode.explicit() ? transaction.client().operationTimeoutMs() : mode.lockTimeoutMs();
-        CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, CancellableWait.caller());
+        CompletableFuture<Void> outcome = transaction.commit(lockWaitMs, Thread.currentThread());
         if (!outcome.isDone() && transaction.buffer().isLarge()) {
             tellProgress(outcome);
         }

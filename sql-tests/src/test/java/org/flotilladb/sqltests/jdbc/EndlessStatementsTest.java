@@ -2,10 +2,13 @@ package org.flotilladb.sqltests.jdbc;
 
 import static org.flotilladb.sqltests.jdbc.RemoteDatabase.rows;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -73,7 +76,7 @@ class EndlessStatementsTest {
     private String uninterruptible() throws SQLException {
         if (place == SqlPlace.CLIENT) {
             rows(db, "CREATE ALIAS SPIN DETERMINISTIC FOR '" + Work.class.getName() + ".spin'");
-            return "SELECT SPIN() LIKE '%a'";
+            return "SELECT SPIN()";
         }
         new ShortcutProbe() {
             @Override
@@ -127,8 +130,53 @@ class EndlessStatementsTest {
         }
     }
 
+    /** H2 computes these while it plans. */
     @Test
-    void callerReturnsFromStatementThatCannotBeInterrupted() throws SQLException {
+    void matchesOfConstantsObeyTheTimeoutAndKeepTheTransaction() throws SQLException {
+        rows(db, "CREATE CONSTANT sample VALUE REPEAT('a', 60) || '!'");
+        db.setAutoCommit(false);
+        rows(db, "UPDATE notes SET body = 'kept'");
+        rows(db, "SET QUERY_TIMEOUT 50");
+        for (String sql : List.of(
+                "SELECT @ REGEXP #",
+                "CALL sample !~* #",
+                "SELECT DISTINCT TOP 1 UPPER(@) NOT ILIKE REPEAT('%a', 30) || '%b' ESCAPE '!' FROM notes",
+                "SELECT REPEAT('a', 59) LIKE REPEAT('%a', 60)",
+                "SELECT id FROM notes WHERE id = 1 AND NOT @::VARCHAR ~ # ORDER BY id",
+                "SELECT * FROM (SELECT \"REGEXP_LIKE\"(@, #)) WHERE 'a' LIKE 'a'",
+                "SELECT (SELECT * FROM (VALUES @ ~ #)) LIKE 'T%'",
+                "SELECT CASE WHEN TRUE THEN @ END /* , */ REGEXP (SELECT #) AS found",
+                "SELECT body LIKE REGEXP_REPLACE({fn LCASE(@)}, #, '') FROM notes",
+                "SELECT 1; UPDATE notes SET body = REGEXP_SUBSTR(REGEXP_REPLACE(@, 'b', ''), #)",
+                "EXPLAIN SELECT 1 WHERE id ~ 'a' ~ 'b' OR @ || 'c' LIKE 'a' LIKE REGEXP_SUBSTR(@, #)")) {
+            String text = sql.replace("@", "(REPEAT('a', 60) || '!')").replace("#", ENDLESS);
+            assertEquals("57014", assertThrows(SQLException.class, () -> rows(db, text), sql).getSQLState(), sql);
+        }
+        rows(db, "SET QUERY_TIMEOUT 0");
+        assertEquals(List.of("kept"), rows(db, "SELECT body FROM notes"));
+    }
+
+    @Test
+    void matchOfParametersObeysTheTimeoutInEachExecution() throws SQLException {
+        try (PreparedStatement update = db.prepareStatement("UPDATE notes SET body = ? WHERE ? LIKE ?")) {
+            update.setQueryTimeout(1);
+            update.setString(1, "new");
+            update.setString(2, "a".repeat(60));
+            update.setString(3, "\\");
+            assertEquals(0, update.executeUpdate());
+            update.setString(3, "%a".repeat(30) + "%b");
+            assertEquals("57014", assertThrows(SQLException.class, update::executeUpdate).getSQLState());
+            update.addBatch();
+            update.addBatch();
+            assertEquals("57014", assertThrows(SQLException.class, update::executeBatch).getSQLState());
+            update.setString(3, "%a");
+            assertEquals(1, update.executeUpdate());
+        }
+    }
+
+    @Test
+    void callerReturnsFromStatementThatTheNodeCannotInterrupt() throws SQLException {
+        assumeTrue(place != SqlPlace.CLIENT);
         String sql = uninterruptible();
         try (Statement statement = db.createStatement()) {
             statement.setQueryTimeout(1);
@@ -137,7 +185,7 @@ class EndlessStatementsTest {
                     assertThrows(SQLException.class, () -> statement.execute(sql))
                             .getSQLState());
         }
-        assertEquals(place == SqlPlace.CLIENT, db.isClosed());
+        assertFalse(db.isClosed());
     }
 
     @Test
@@ -152,8 +200,10 @@ class EndlessStatementsTest {
 
         rows(admin, TERMINATE);
 
-        assertEquals("08006", failure.get().getSQLState());
         rows(admin, "UPDATE notes SET body = RIGHT(body, 1)");
+        // In an application, the statement has the thread of its caller.
+        spins = place != SqlPlace.CLIENT;
+        assertEquals("08006", failure.get().getSQLState());
         assertEquals(List.of("!"), rows(admin, "SELECT body FROM notes"));
     }
 }

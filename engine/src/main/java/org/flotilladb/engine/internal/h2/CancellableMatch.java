@@ -42,6 +42,15 @@ public abstract sealed class CancellableMatch extends Expression permits LikeMat
         return part instanceof CompareLike like ? new LikeMatch(like) : new RegexpMatch((RegexpFunction) part);
     }
 
+    /** Takes the steps that H2 would take for a match that it has not planned yet, and checks for a cancellation meanwhile. */
+    static void rehearse(SessionLocal session, Expression match) {
+        if (match instanceof CompareLike like) {
+            LikeMatch.rehearse(session, like);
+        } else {
+            new RegexpMatch((RegexpFunction) match).getValue(session);
+        }
+    }
+
     /** Replaces the matches within a planned statement or expression. */
     public static void install(Object root) {
         CommandTree.replace(root, owner -> !(owner instanceof CancellableMatch), CancellableMatch::of);

@@ -166,6 +166,7 @@ public final class CommandListener implements DatabaseEventListener {
         if (text == null) {
             throw DbException.getInvalidValueException("SQL command", null);
         }
+        ConstantMatches.rehearse(session, text);
         Prepared computed = session.prepare(text);
         if (computed.isQuery()) {
             throw DbException.get(ErrorCode.SYNTAX_ERROR_2, text, "<not a query>");

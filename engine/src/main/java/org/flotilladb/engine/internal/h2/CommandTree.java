@@ -133,8 +133,8 @@ public final class CommandTree {
      * Like {@link #visit}, but only the parts that run, which belong to the session. The definition of a view has parts of the session
      * that has created it.
      */
-    public static void visitPlan(Prepared statement, Consumer<Object> visitor) {
-        visit(statement, false, visitor);
+    public static void visitPlan(Object statementOrExpression, Consumer<Object> visitor) {
+        visit(statementOrExpression, false, visitor);
     }
 
     /**
@@ -145,11 +145,16 @@ public final class CommandTree {
     static void replace(Object root, Predicate<Object> owners, UnaryOperator<Expression> replacement) {
         visit(root, false, part -> {
             if (!(part instanceof ExpressionColumn) && hasParts(part, false) && owners.test(part)) {
-                for (Field field : PART_FIELDS.get(part.getClass())) {
-                    replaceIn(H2Fields.read(field, part), replacement, next -> H2Fields.write(field, part, next));
-                }
+                replaceOwn(part, replacement);
             }
         });
+    }
+
+    /** Replaces the expressions that one part has itself. */
+    static void replaceOwn(Object part, UnaryOperator<Expression> replacement) {
+        for (Field field : PART_FIELDS.get(part.getClass())) {
+            replaceIn(H2Fields.read(field, part), replacement, next -> H2Fields.write(field, part, next));
+        }
     }
 
     @SuppressWarnings("unchecked")

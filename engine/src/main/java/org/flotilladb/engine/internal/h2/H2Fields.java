@@ -21,6 +21,7 @@ enum H2Fields {
     SEARCH_PATH("schemaSearchPath", "engine.SessionLocal"),
     STATEMENT_DATA_ID("statementModificationDataId", "engine.SessionLocal"),
     SNAPSHOT_DATA_ID("snapshotDataModificationId", "engine.SessionLocal"),
+    CANCEL_AT("cancelAtNs", "engine.SessionLocal"),
     QUERY_CACHE("queryCache", "engine.SessionLocal"),
     LOB_STORAGE("lobStorage", "engine.Database"),
     SOURCE_COMPILER("compiler", "engine.Database"),

@@ -47,6 +47,50 @@ final class LikeMatch extends CancellableMatch {
                 && ((String) H2Fields.PATTERN_TEXT.get(like)).length() <= MAX_QUICK_CHARS;
     }
 
+    static void rehearse(SessionLocal session, CompareLike like) {
+        Value value = like.getSubexpression(0).getValue(session);
+        H2Fields.IGNORES_CASE.set(
+                like,
+                H2Fields.LIKE_TYPE.get(like) == CompareLike.LikeType.ILIKE
+                        || value.getValueType() == Value.VARCHAR_IGNORECASE);
+        // H2 never clears this, and the pattern may differ from the last one.
+        H2Fields.HAS_INVALID_PATTERN.set(like, false);
+        LikeMatch match = new LikeMatch(like);
+        Parsed pattern = value == ValueNull.INSTANCE ? null : match.parse(session);
+        if (pattern != null && pattern.regexp != null) {
+            boolean unused = pattern.regexp
+                    .matcher(new CheckedText(session, value.getString()))
+                    .find();
+        } else if (pattern != null) {
+            match.backtracks(new CheckedText(session, value.getString()), 0, pattern, 0);
+        }
+    }
+
+    /** Like {@link #isLike}, but after a mismatch each earlier % tries its other lengths too, as in H2. */
+    private boolean backtracks(CheckedText text, int textFrom, Parsed pattern, int patternFrom) {
+        int length = pattern.text.length();
+        int at = textFrom;
+        int symbol = patternFrom;
+        for (; symbol < length && pattern.types[symbol] != ANY; symbol++, at++) {
+            if (at == text.length() || !accepts(pattern, symbol, text, at)) {
+                return false;
+            }
+        }
+        if (symbol >= length - 1) {
+            return symbol < length || at == text.length();
+        }
+        while (at < text.length() && !backtracks(text, at, pattern, symbol + 1)) {
+            at++;
+        }
+        return at < text.length();
+    }
+
+    private boolean accepts(Parsed pattern, int symbol, CheckedText text, int at) {
+        return pattern.text.charAt(symbol) == text.charAt(at)
+                || pattern.types[symbol] == ONE
+                || mode.equalsChars(pattern.text, symbol, text.toString(), at, ignoresCase);
+    }
+
     private Parsed parsed() {
         return new Parsed(
                 (Pattern) H2Fields.PATTERN_REGEXP.get(original), (String) H2Fields.PATTERN_TEXT.get(original), (int[])
@@ -100,17 +144,13 @@ final class LikeMatch extends CancellableMatch {
         int afterAny = -1;
         int resumeAt = 0;
         for (int at = 0; at < text.length(); ) {
-            char c = text.charAt(at);
             if (symbol < length && pattern.types[symbol] == ANY) {
                 afterAny = ++symbol;
                 resumeAt = at;
                 if (symbol == length) {
                     return true;
                 }
-            } else if (symbol < length
-                    && (pattern.types[symbol] == ONE
-                            || pattern.text.charAt(symbol) == c
-                            || mode.equalsChars(pattern.text, symbol, text.toString(), at, ignoresCase))) {
+            } else if (symbol < length && accepts(pattern, symbol, text, at)) {
                 symbol++;
                 at++;
             } else if (afterAny < 0) {

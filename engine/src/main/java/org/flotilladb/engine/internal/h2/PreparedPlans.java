@@ -6,6 +6,7 @@ import java.util.List;
 import org.h2.command.CommandContainer;
 import org.h2.command.CommandInterface;
 import org.h2.command.Prepared;
+import org.h2.engine.SessionLocal;
 import org.h2.expression.Parameter;
 import org.h2.jdbc.JdbcPreparedStatement;
 import org.h2.value.Value;
@@ -25,9 +26,13 @@ public final class PreparedPlans {
     private PreparedPlans() {}
 
     /** Called directly before each execution. */
-    public static void refresh(Statement h2) {
-        if (!(h2 instanceof JdbcPreparedStatement prepared)
-                || !((CommandInterface) COMMAND.get(prepared) instanceof CommandContainer command)) {
+    public static void refresh(SessionLocal session, Statement h2, ConstantMatches matches) {
+        CommandInterface statements =
+                h2 instanceof JdbcPreparedStatement prepared ? (CommandInterface) COMMAND.get(prepared) : null;
+        if (statements != null && matches != ConstantMatches.NONE) {
+            matches.rehearse(session, statements.getParameters());
+        }
+        if (!(statements instanceof CommandContainer command)) {
             return;
         }
         Prepared plan = CommandTree.first(command);

@@ -314,7 +314,7 @@ public final class FlotillaSession implements MovableSession {
     @Override
     public void refreshPlan(Statement h2) throws SQLException {
         try {
-            PreparedPlans.refresh(h2);
+            PreparedPlans.refresh(h2Session(), h2, connection.statements().matchesOfLast());
         } catch (DbException e) {
             throw e.getSQLException();
         }

@@ -8,6 +8,7 @@ import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.StatementShapes;
 import org.flotilladb.engine.internal.activity.StatementUsage;
 import org.flotilladb.engine.internal.guard.FeatureGuard;
+import org.flotilladb.engine.internal.h2.ConstantMatches;
 import org.flotilladb.engine.internal.h2.KeptPlan;
 import org.flotilladb.engine.internal.result.LargeResults;
 import org.flotilladb.engine.internal.sequence.EarlyValues;
@@ -24,7 +25,7 @@ final class KnownStatements {
     private static final int MAX_CHARS = 8192;
 
     private static final Known NO_TEXT =
-            new Known(StatementDescription.NONE, false, null, null, null, null, null, null);
+            new Known(StatementDescription.NONE, false, null, null, null, null, null, null, ConstantMatches.NONE);
 
     /**
      * @param isRestricted whether the text uses a feature that the cluster allows now, but may forbid later
@@ -43,7 +44,8 @@ final class KnownStatements {
             EarlyValues values,
             WriteShortcuts shortcuts,
             StatementUsage usage,
-            KeptPlan plan) {}
+            KeptPlan plan,
+            ConstantMatches matches) {}
 
     private final JdbcConnection h2;
     private final FeatureGuard guard;
@@ -91,6 +93,7 @@ final class KnownStatements {
         if (found != null) {
             return found;
         }
+        ConstantMatches matches = ConstantMatches.rehearse(h2, sql);
         StatementDescription description = StatementAnalyzer.describe(h2, sql);
         boolean isQuery = description.kind() == StatementDescription.Kind.QUERY;
         Known known = new Known(
@@ -101,7 +104,8 @@ final class KnownStatements {
                 new EarlyValues(),
                 WriteShortcuts.of(description),
                 usage(sql, description),
-                new KeptPlan());
+                new KeptPlan(),
+                matches);
         // The analyzer may have run a function, which has changed the session.
         sessionId = session.getModificationId();
         lastSql = sql;
@@ -113,6 +117,11 @@ final class KnownStatements {
             }
         }
         return known;
+    }
+
+    /** Returns the matches of the text that runs now. */
+    ConstantMatches matchesOfLast() {
+        return last == null ? ConstantMatches.NONE : last.matches;
     }
 
     private StatementUsage usage(String sql, StatementDescription description) {
