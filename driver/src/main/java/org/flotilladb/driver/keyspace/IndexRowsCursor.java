@@ -55,6 +55,7 @@ final class IndexRowsCursor implements ReferenceCursor {
             if (from == null) {
                 return false;
             }
+            calls.checkCanceled();
             fetchPage();
         }
         entry = entries.next();

@@ -28,6 +28,13 @@ final class MeasuredCalls {
         return waits != null;
     }
 
+    /** Called between the pages of a scan, which have no rows while they pass deleted ones. */
+    void checkCanceled() {
+        if (waits != null) {
+            waits.checkCanceled();
+        }
+    }
+
     <T> T measure(RequestKind kind, Supplier<T> call) {
         return waits == null ? call.get() : waits.measure(kind, call);
     }

@@ -64,7 +64,7 @@ final class MergedCursor implements KeyCursor {
     }
 
     private static BufferCursor own(WriteBuffer buffer, byte[] start, byte[] end, boolean reverse, long savepoint) {
-        if (!buffer.hasWrites()) {
+        if (buffer.isEmpty()) {
             return null;
         }
         BufferCursor own =
@@ -171,6 +171,9 @@ final class MergedCursor implements KeyCursor {
                 end = next.resumeKey();
             } else {
                 start = next.resumeKey();
+            }
+            if (page.isEmpty() && !ended) {
+                calls.checkCanceled();
             }
             // A scan that has come so far will probably continue.
             ahead = isRemote && !ended && pageRows == MAX_PAGE_ROWS && transaction.mayScanAhead()

@@ -70,6 +70,7 @@ final class ProgramCursor implements ResultCursor {
     public boolean next() {
         result = null;
         while (!rows.hasNext()) {
+            calls.checkCanceled();
             Response response = nextResponse();
             if (response == null) {
                 return false;

@@ -14,7 +14,18 @@ public final class StatementWaits {
     }
 
     private final long[] waitedNs = new long[RequestKind.values().length];
+    private final Runnable cancellationCheck;
     private int requests;
+
+    /** @param cancellationCheck throws if the statement is cancelled, or its time is over */
+    public StatementWaits(Runnable cancellationCheck) {
+        this.cancellationCheck = cancellationCheck;
+    }
+
+    /** For work that may go on for long without a wait and without a row, where H2 would not check. */
+    public void checkCanceled() {
+        cancellationCheck.run();
+    }
 
     /** Runs a call that waits for one round trip, or for a Store of this process. */
     public <T> T measure(RequestKind kind, Supplier<T> call) {

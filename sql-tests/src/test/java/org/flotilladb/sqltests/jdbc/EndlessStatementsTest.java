@@ -17,6 +17,9 @@ import java.util.concurrent.CountDownLatch;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.sqltests.InBothPlaces;
 import org.flotilladb.sqltests.SqlPlace;
+import org.h2.api.Trigger;
+import org.h2.engine.SessionLocal;
+import org.h2.jdbc.JdbcConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +121,34 @@ class EndlessStatementsTest {
         }
     }
 
+    /** Holds its query until the time of the statement is over. */
+    public static final class Late implements Trigger {
+        @Override
+        public void fire(Connection connection, Object[] before, Object[] after) {
+            SessionLocal session = (SessionLocal) ((JdbcConnection) connection).getSession();
+            while (session.getCancel() == 0 || System.nanoTime() - session.getCancel() < 0) {
+                Thread.yield();
+            }
+        }
+    }
+
+    /** H2 checks only between rows. */
+    @Test
+    void scanOfDeletedRowsObeysTheTimeout() throws SQLException {
+        assumeTrue(place == SqlPlace.CLIENT);
+        try (Connection local = DriverManager.getConnection("jdbc:flotilla:mem:deleted")) {
+            rows(local, "CALL FLOTILLA_SET_PLACEMENT('retention_ms', 3600000); CALL FLOTILLA_POSITION()");
+            rows(local, "CREATE TABLE job (id INT PRIMARY KEY) AS SELECT X FROM SYSTEM_RANGE(1, 20000)");
+            rows(local, "DELETE FROM job");
+            rows(local, "CREATE TRIGGER late BEFORE SELECT ON job CALL '" + Late.class.getName() + "'");
+            rows(local, "SET QUERY_TIMEOUT 50");
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, () -> rows(local, "SELECT id FROM job LIMIT 1"))
+                            .getSQLState());
+        }
+    }
+
     @Test
     void likeWithManyWildcardsEnds() throws SQLException {
         for (String operator : List.of("LIKE", "ILIKE")) {
@@ -150,7 +181,10 @@ class EndlessStatementsTest {
                 "SELECT 1; UPDATE notes SET body = REGEXP_SUBSTR(REGEXP_REPLACE(@, 'b', ''), #)",
                 "EXPLAIN SELECT 1 WHERE id ~ 'a' ~ 'b' OR @ || 'c' LIKE 'a' LIKE REGEXP_SUBSTR(@, #)")) {
             String text = sql.replace("@", "(REPEAT('a', 60) || '!')").replace("#", ENDLESS);
-            assertEquals("57014", assertThrows(SQLException.class, () -> rows(db, text), sql).getSQLState(), sql);
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, () -> rows(db, text), sql).getSQLState(),
+                    sql);
         }
         rows(db, "SET QUERY_TIMEOUT 0");
         assertEquals(List.of("kept"), rows(db, "SELECT body FROM notes"));
@@ -165,10 +199,14 @@ class EndlessStatementsTest {
             update.setString(3, "\\");
             assertEquals(0, update.executeUpdate());
             update.setString(3, "%a".repeat(30) + "%b");
-            assertEquals("57014", assertThrows(SQLException.class, update::executeUpdate).getSQLState());
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, update::executeUpdate).getSQLState());
             update.addBatch();
             update.addBatch();
-            assertEquals("57014", assertThrows(SQLException.class, update::executeBatch).getSQLState());
+            assertEquals(
+                    "57014",
+                    assertThrows(SQLException.class, update::executeBatch).getSQLState());
             update.setString(3, "%a");
             assertEquals(1, update.executeUpdate());
         }

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,7 @@ import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
+import org.flotilladb.region.store.mvcc.ReadConflictCheck;
 import org.flotilladb.region.store.mvcc.WriteRecord;
 import org.flotilladb.tools.simulation.check.BlockComparison;
 import org.flotilladb.tools.simulation.runtime.FaultCounts;
@@ -68,6 +70,7 @@ class BlockStoreTest {
 
     private boolean writesFail;
     private volatile long lastTs;
+    private KvStore data;
     private BlockStore store;
 
     // ---- results ---------------------------------------------------------------------------------------------------
@@ -87,6 +90,7 @@ class BlockStoreTest {
                 "block-horizon-unseen",
                 "block-added-without-history",
                 "block-of-removed-range-kept",
+                "deleted-run-kept",
                 "filter-key-unseen"
             })
     void seededBugIsDetected(String bug) {
@@ -119,6 +123,16 @@ class BlockStoreTest {
         RowSnapshot[] open = {store.rows(), store.rows(), store.rows()};
         for (int step = 0; step < STEPS; step++) {
             writeRandomly(random, step);
+            if (step % 3 == 0) {
+                store.tick();
+            }
+            if (step % 290 == 0) {
+                // A restart.
+                store.close();
+                store = new BlockStore(stored, compared(maxBytes), builds::add, bugs);
+                Arrays.setAll(open, each -> store.rows());
+            }
+            compareFirstChange(stored, new Random(seed + step));
             // The first snapshot is new, and the last one is often old.
             for (int i = 0; i < open.length; i++) {
                 open[i] = random.nextInt(1 + 6 * i * i) == 0 ? store.rows() : open[i];
@@ -127,6 +141,19 @@ class BlockStoreTest {
             store.newest(randomKey(random));
             runBuilds();
             assertTrue(store.blockBytes() <= maxBytes);
+        }
+    }
+
+    private void compareFirstChange(KvStore stored, Random random) {
+        byte[] start = randomKey(random);
+        long readTs = Math.max(1, lastTs - random.nextInt(60));
+        KeySpan rest = store.fromFirstChange(new KeySpan(start, null), readTs);
+        if (rest == null || !Arrays.equals(start, rest.start())) {
+            assertEquals(
+                    ReadConflictCheck.Finding.SAME,
+                    new ReadConflictCheck(stored, 0, Long.MAX_VALUE, MvccReader.NO_BYPASS, Integer.MAX_VALUE)
+                            .look(start, rest == null ? new byte[0] : rest.start(), readTs),
+                    "the blocks differ in their first change");
         }
     }
 
@@ -291,7 +318,48 @@ class BlockStoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void deletedRowsArePassedOnceAfterARestart(boolean inMemory) {
+    void firstPollAfterARestartPassesFewDeletedRows(boolean reverse) {
+        open(false, new BlockMemory(100 << 10));
+        int jobs = 30_000;
+        for (int done = 0; done < jobs; done += 500) {
+            int first = reverse ? jobs - done - 499 : done + 1;
+            write(first, first + 500, WriteRecord.put(1, VALUE));
+            poll(store.rows(), reverse);
+            store.tick();
+            write(first, first + 500, WriteRecord.delete(1));
+        }
+        int next = reverse ? 0 : jobs + 1;
+        write(next, next + 1, WriteRecord.put(1, VALUE));
+        restart(new BlockMemory(100 << 10));
+        accesses = 0;
+
+        assertArrayEquals(key(next), poll(store.rows(), reverse));
+        assertNull(store.fromFirstChange(KeySpan.of(key(0), key(jobs + 2)), lastTs));
+        // Each job has two versions.
+        assertTrue(accesses < jobs / 2, accesses + " accesses");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rowWithinARunOfDeletedRowsIsFoundAfterARestart(boolean failsFirst) {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 5000, WriteRecord.delete(1));
+        assertEquals(0, scan(0, 5000, false, 1));
+        store.tick();
+        writesFail = failsFirst;
+        if (failsFirst) {
+            assertThrows(StorageException.class, () -> write(100, 101, WriteRecord.put(1, VALUE)));
+        }
+        writesFail = false;
+        write(100, 101, WriteRecord.put(1, VALUE));
+        restart(new BlockMemory(1 << 20));
+
+        assertEquals(1, scan(0, 5000, false, 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletedRowsArePassedOnlyOnce(boolean inMemory) {
         open(inMemory, new BlockMemory(100 << 10));
         write(0, 17_000, WriteRecord.delete(1));
         write(17_000, 17_010, WriteRecord.put(1, VALUE));
@@ -561,11 +629,13 @@ class BlockStoreTest {
     // ---- fixtures --------------------------------------------------------------------------------------------------
 
     private void open(boolean inMemory, BlockMemory heap) {
-        store = new BlockStore(
-                counted(KvStore.class, new MemoryKvStore(), inMemory),
-                BlockSettings.of(heap),
-                builds::add,
-                FailPoints.OFF);
+        data = counted(KvStore.class, new MemoryKvStore(), inMemory);
+        restart(heap);
+    }
+
+    /** As after a crash: the old store is not closed. */
+    private void restart(BlockMemory heap) {
+        store = new BlockStore(data, BlockSettings.of(heap), builds::add, FailPoints.OFF);
     }
 
     private <T> T counted(Class<T> type, Object real, boolean inMemory) {

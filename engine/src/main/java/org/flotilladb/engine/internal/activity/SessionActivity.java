@@ -13,6 +13,7 @@ import org.flotilladb.engine.SqlCounters.SqlEvent;
 import org.flotilladb.engine.SqlCounters.StatementKind;
 import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.StatementWaits;
@@ -36,7 +37,7 @@ public final class SessionActivity implements TransactionObserver {
     final String user;
     private final SlowStatementLog slowLog;
     private final CounterStripe stripe = SqlCounters.nextStripe();
-    private final StatementWaits waits = new StatementWaits();
+    private final StatementWaits waits = new StatementWaits(RunningCommand::checkCanceled);
     private final StatementUsage commits;
     private final Runnable cancel;
 

@@ -211,6 +211,14 @@ public final class RunningCommand {
         return running != null && running.session == session ? running : null;
     }
 
+    /** Throws if the innermost statement of this thread is cancelled, or its time is over. */
+    public static void checkCanceled() {
+        RunningCommand running = innermost();
+        if (running != null) {
+            running.session.checkCanceled();
+        }
+    }
+
     /** Returns whether this thread runs such a statement, directly or through others. */
     static boolean any(Predicate<Prepared> test) {
         for (RunningCommand each = innermost(); each != null && each.session != null; each = each.outer) {

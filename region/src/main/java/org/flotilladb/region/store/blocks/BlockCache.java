@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
@@ -51,6 +52,9 @@ final class BlockCache {
 
     /** All changes after {@link #historyFrom}. A block that a reader has loaded may lack some of them. */
     private final ArrayDeque<RowChange> history = new ArrayDeque<>();
+
+    /** The first keys of the blocks whose long runs of deleted keys are not recorded yet. */
+    private final TreeSet<byte[]> unrecorded = new TreeSet<>(Arrays::compareUnsigned);
 
     private long historyBytes;
     private long historyFrom;
@@ -320,10 +324,32 @@ final class BlockCache {
         slots = slots.with(slot.start(), slot);
         // To load a merged block again takes much longer than its size suggests.
         (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
+        noteUnrecorded(slot);
+    }
+
+    private void noteUnrecorded(@Nullable BlockSlot slot) {
+        if (keepsLiveRows && slot != null && slot.block.horizon.purgedKeys() >= settings.longRunKeys()) {
+            unrecorded.add(slot.start());
+        }
+    }
+
+    /** Notes that the record of the run with this key has lost a part. */
+    synchronized void noteUnrecorded(byte[] key) {
+        noteUnrecorded(slots.below(key, true));
+    }
+
+    /** Returns the blocks for {@link DeletedRuns} since the last call. */
+    synchronized List<RowBlock> takeUnrecorded() {
+        List<RowBlock> blocks = unrecorded.stream()
+                .map(start -> Objects.requireNonNull(slots.below(start, true)).block)
+                .toList();
+        unrecorded.clear();
+        return blocks;
     }
 
     private void remove(BlockSlot slot) {
         slots = slots.without(slot.start());
+        unrecorded.remove(slot.start());
         Objects.requireNonNull(slot.queue).remove(slot);
     }
 

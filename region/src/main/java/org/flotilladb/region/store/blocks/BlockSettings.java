@@ -24,6 +24,11 @@ public record BlockSettings(
         return new BlockSettings(memory, 64, 6 << 10, null);
     }
 
+    /** From this length on, a run of deleted keys is worth a record: a scan of it takes milliseconds. */
+    long longRunKeys() {
+        return (long) rows * rows / 4;
+    }
+
     boolean fitOneBlock(long rowCount, long bytes) {
         return rowCount <= rows && bytes <= sizeBytes;
     }

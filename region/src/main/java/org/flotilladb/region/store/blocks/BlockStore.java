@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.flotilladb.region.runtime.DataCompactor;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvReader;
@@ -25,7 +26,11 @@ public final class BlockStore implements KvStore {
     final KeyFilters filters;
     final FailPoints failPoints;
 
+    /** The search for a change passes so many blocks, which takes as long as a few seeks. */
+    private static final int MAX_UNCHANGED_BLOCKS = 256;
+
     private final KvStore stored;
+    private final DeletedRuns deletedRuns;
 
     /** The keys of the finished collections. */
     private final Map<String, KeySpan> collected = new ConcurrentSkipListMap<>();
@@ -40,6 +45,9 @@ public final class BlockStore implements KvStore {
         this.failPoints = failPoints;
         this.cache = new BlockCache(settings, !stored.isInMemory(), failPoints);
         this.filters = new KeyFilters(stored, settings, background);
+        this.deletedRuns = new DeletedRuns(stored, settings);
+        deletedRuns.blocks().forEach(block -> cache.add(List.of(block), 0));
+        cache.takeUnrecorded();
     }
 
     // ---- rows ------------------------------------------------------------------------------------------------------
@@ -69,6 +77,29 @@ public final class BlockStore implements KvStore {
                 ? null
                 : new Pair(MvccKeys.write(key, row.newestTs()), row.lockTs() > 0 ? row.lockVersion() : row.version());
         return observed(key, version);
+    }
+
+    /**
+     * Returns a span without its first keys, as far as the blocks show that they have neither an exclusive lock nor a new value or deletion
+     * above a timestamp; null if that holds for all keys. For the writing thread.
+     */
+    public @Nullable KeySpan fromFirstChange(KeySpan span, long readTs) {
+        KeySpan rest = span;
+        for (int passed = 0; passed < MAX_UNCHANGED_BLOCKS && rest.endsAfter(rest.start()); passed++) {
+            RowBlock block = cache.at(rest.start());
+            if (block == null || block.horizon.purgedTs() > readTs) {
+                break;
+            }
+            byte[] changed = block.firstChanged(rest.start(), readTs);
+            if (changed != null) {
+                return span.endsAfter(changed) ? new KeySpan(changed, span.end()) : null;
+            }
+            if (!block.span.endsBefore(span)) {
+                return null;
+            }
+            rest = new KeySpan(block.span.end(), span.end());
+        }
+        return rest;
     }
 
     private @Nullable Pair seekNewest(byte[] key) {
@@ -135,6 +166,23 @@ public final class BlockStore implements KvStore {
         stored.tick();
         cache.tick();
         filters.tick();
+        changeRuns(batch -> cache.takeUnrecorded().forEach(block -> deletedRuns.record(block, batch)));
+    }
+
+    private void changeRuns(Consumer<KvBatch> change) {
+        boolean isWritten = false;
+        try {
+            KvBatch batch = stored.batch();
+            change.accept(batch);
+            if (!batch.isEmpty()) {
+                stored.write(batch);
+            }
+            isWritten = true;
+        } finally {
+            if (!isWritten) {
+                deletedRuns.writeFailed();
+            }
+        }
     }
 
     /** The heap that the blocks take. */
@@ -166,6 +214,9 @@ public final class BlockStore implements KvStore {
         try {
             // The blocks come first: a reader must find the marks of all changes that its storage snapshot has.
             cache.apply(number, writes);
+            if (!failPoints.hit("deleted-run-kept")) {
+                deletedRuns.beforeWrite(writes).forEach(cache::noteUnrecorded);
+            }
             synchronized (filters) {
                 if (!failPoints.hit("filter-key-unseen")) {
                     filters.apply(number, writes);
@@ -176,6 +227,7 @@ public final class BlockStore implements KvStore {
         } finally {
             if (!isWritten) {
                 cache.forget(number, KeySpan.ALL);
+                deletedRuns.writeFailed();
             }
             visibleBatch = number;
         }
@@ -193,6 +245,7 @@ public final class BlockStore implements KvStore {
         KeySpan span = collected.getOrDefault(name, KeySpan.ALL);
         cache.forget(number, span);
         try {
+            changeRuns(batch -> deletedRuns.cut(span, batch));
             synchronized (filters) {
                 filters.forget(number, span);
                 stored.ingest(name);

@@ -169,6 +169,16 @@ final class RowBlock {
         return lastTs <= readTs && newestBatch <= batch;
     }
 
+    /** The first key from this one on that has a lock, or a version above a timestamp; null if the block lists none. */
+    byte @Nullable [] firstChanged(byte[] from, long readTs) {
+        for (int row = countBelow(from); row < size(); row++) {
+            if (!isCurrent(row, Long.MAX_VALUE, readTs)) {
+                return key(row);
+            }
+        }
+        return null;
+    }
+
     boolean hasValue(int row) {
         int at = keyEnd(row);
         return at < versionEnd(row) && !WriteRecord.isDelete(data, at);

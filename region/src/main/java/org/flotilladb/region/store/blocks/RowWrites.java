@@ -2,6 +2,7 @@ package org.flotilladb.region.store.blocks;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -61,6 +62,10 @@ final class RowWrites implements KvBatch {
 
     List<KeySpan> replaced() {
         return replaced;
+    }
+
+    void forEachStoredKey(Consumer<byte[]> use) {
+        writes.forEach(write -> use.accept(write.key));
     }
 
     List<byte[]> versionKeys() {

@@ -33,7 +33,7 @@ public final class ReadConflictCheck {
      * @param resumeKey where the next call must continue, or null if the whole range was checked
      */
     public record Finding(LockInfo locked, byte[] conflictKey, long conflictTs, byte[] resumeKey) {
-        static final Finding SAME = new Finding(null, null, 0, null);
+        public static final Finding SAME = new Finding(null, null, 0, null);
     }
 
     /**
@@ -88,8 +88,11 @@ public final class ReadConflictCheck {
 
     private Finding versions(byte[] lower, byte[] upper, long readTs) {
         try (KvCursor writes = reader.cursor(Family.WRITE, lower, upper)) {
-            boolean more = writes.seek(lower);
-            NavigableSet<byte[]> changed = null;
+            // One seek may pass millions of the markers that garbage collection has left in the data store.
+            NavigableSet<byte[]> changed = recent != null && recent.coversWithFew(readTs, commitTs)
+                    ? recent.keys(lower, upper, readTs, commitTs, Math.max(0, versionsLeft) + 1)
+                    : null;
+            boolean more = changed == null ? writes.seek(lower) : !changed.isEmpty() && writes.seek(changed.first());
             for (int keys = 1; more; keys++) {
                 byte[] at = writes.key();
                 if (versionsLeft-- <= 0) {
@@ -101,7 +104,7 @@ public final class ReadConflictCheck {
                     return new Finding(null, MvccKeys.userKey(at), conflictTs, null);
                 }
                 byte[] next = MvccKeys.prefixEnd(Arrays.copyOf(at, prefixLength));
-                if (keys == FEW_KEYS && recent != null) {
+                if (keys == FEW_KEYS && changed == null && recent != null) {
                     // The poll of a queue has read a range with all deleted rows of the history.
                     recent.want(commitTs);
                     changed = recent.covers(readTs)

@@ -18,6 +18,9 @@ public final class RecentVersions {
     private static final int ENTRY_OVERHEAD_BYTES = 56;
     private static final int FEW_ENTRIES = 4;
 
+    /** A search through so many entries takes about as long as a seek. */
+    private static final int ENTRIES_OF_SEEK = 256;
+
     /** The heap of all such lists in a Store. */
     public interface Memory {
         /** Records the new size of a list. Returns false if the list should be shorter. */
@@ -100,6 +103,21 @@ public final class RecentVersions {
     /** Whether the list has all versions above a timestamp. */
     public boolean covers(long afterTs) {
         return afterTs >= omittedTs && (afterTs >= startTs || failPoints.hit("recent-start-unseen"));
+    }
+
+    /** Like {@link #covers}, if the versions are few. A list that is kept then stays for some time after {@code nowTs}. */
+    boolean coversWithFew(long afterTs, long nowTs) {
+        int count = 0;
+        for (Iterator<Version> each = versions.descendingIterator();
+                each.hasNext() && each.next().highestTs > afterTs; ) {
+            if (++count > ENTRIES_OF_SEEK) {
+                return false;
+            }
+        }
+        if (nowTs <= wantedUntilTs) {
+            want(nowTs);
+        }
+        return covers(afterTs);
     }
 
     /**

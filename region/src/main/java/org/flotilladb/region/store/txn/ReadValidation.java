@@ -16,6 +16,7 @@ import org.flotilladb.region.runtime.KvStore.KvSnapshot;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreResources;
+import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.ReadConflictCheck;
 import org.flotilladb.region.store.mvcc.ReadConflictCheck.Finding;
 
@@ -97,10 +98,17 @@ final class ReadValidation {
                 .using(txn.reader().recentVersions());
     }
 
-    private static void look(ReadConflictCheck check, ValidateRequest request, ValidateResponse.Builder answer) {
+    /** The poll of a queue has read all its deleted rows. The blocks pass them, and what garbage collection has left of them, in a few steps. */
+    private Finding look(ReadConflictCheck check, ReadRange read, long startTs) {
+        byte[] end = read.getEnd().toByteArray();
+        KeySpan rest = store.data()
+                .fromFirstChange(KeySpan.of(read.getStart().toByteArray(), end), Math.max(startTs, read.getReadTs()));
+        return rest == null ? Finding.SAME : check.look(rest.start(), end, read.getReadTs());
+    }
+
+    private void look(ReadConflictCheck check, ValidateRequest request, ValidateResponse.Builder answer) {
         for (ReadRange read : request.getReadsList()) {
-            Finding found =
-                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray(), read.getReadTs());
+            Finding found = look(check, read, request.getStartTs());
             if (found.locked() != null) {
                 answer.setLocked(found.locked());
             } else if (found.conflictKey() != null) {
@@ -163,8 +171,7 @@ final class ReadValidation {
         }
         ReadConflictCheck check = check(store.data(), request.getStartTs(), commitTs, new long[0]);
         for (ReadRange read : request.getReadsList()) {
-            Finding found =
-                    check.look(read.getStart().toByteArray(), read.getEnd().toByteArray(), read.getReadTs());
+            Finding found = look(check, read, request.getStartTs());
             if (found.locked() != null) {
                 byte[] key = found.locked().getKey().toByteArray();
                 return txn.latches.holds(key)

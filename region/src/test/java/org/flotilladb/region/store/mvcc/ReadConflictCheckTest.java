@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
+import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.mvcc.ReadConflictCheck.Finding;
@@ -97,6 +98,17 @@ class ReadConflictCheckTest {
         }
         assertEquals("k49@150", found(finding));
         assertTrue(steps >= 7, steps + " steps");
+    }
+
+    /** Each key costs a step here. In RocksDB, so does each marker that garbage collection has left. */
+    @ParameterizedTest
+    @CsvSource({"150, m@150", "250, same"})
+    void recentVersionsSpareEvenTheFirstUnchangedKeys(long changedTs, String expected) {
+        MvccReaderTest.write(store, "k:del@90/5 l:del@90/5 m:put@" + changedTs + "/140=b");
+        RecentVersions recent = new RecentVersions(START, (from, to) -> true, FailPoints.OFF);
+        recent.want(START);
+        recent.add(MvccKeys.write(bytes("m"), changedTs), WriteRecord.put(140, bytes("b")));
+        assertEquals(expected, found(check(1).using(recent).look(bytes("k"), bytes("n"), 0)));
     }
 
     @Test
