@@ -52,7 +52,8 @@ final class FedCopy {
 
     private void apply(String table, String oldRow, String newRow) {
         List<String> rows = tables.get(table);
-        assertTrue(oldRow == null || rows.remove(line(oldRow)), "the copy of " + table + " lacks the old row " + oldRow);
+        assertTrue(
+                oldRow == null || rows.remove(line(oldRow)), "the copy of " + table + " lacks the old row " + oldRow);
         if (newRow != null) {
             rows.add(line(newRow));
         }

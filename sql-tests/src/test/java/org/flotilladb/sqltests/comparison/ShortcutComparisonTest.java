@@ -82,12 +82,15 @@ class ShortcutComparisonTest {
                         run.run(ROUNDS);
                     } catch (AssertionError | Exception e) {
                         failures.add("seed " + seed + ": " + e + "\n  " + run.describe());
+                        // A campaign goes on for an hour.
+                        System.out.println(failures.get(failures.size() - 1));
                     }
                 }
             }
         }
         System.out.println(totals.statements + " statements, " + totals.errors + " errors as on H2, "
-                + totals.repeatedInThePast + " repeated in the past, " + totals.checkedCommits + " commits checked, " + totals.statementsWith);
+                + totals.repeatedInThePast + " repeated in the past, " + totals.checkedCommits + " commits checked, "
+                + totals.statementsWith);
         assertTrue(failures.isEmpty(), () -> String.join("\n\n", failures));
         assertEquals(List.of(), rare(totals), "too few statements have used these shortcuts: extend the grammar");
         assertTrue(totals.repeatedInThePast > totals.statements / 500, "too few queries were repeated in the past");

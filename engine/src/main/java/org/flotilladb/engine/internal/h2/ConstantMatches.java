@@ -118,7 +118,8 @@ public final class ConstantMatches {
     /** Lets H2 compute the constant operands. Returns whether H2 will compute the match itself, too. */
     private static boolean optimizeOperands(SessionLocal session, Expression match) {
         if (match.isWhenConditionOperand()
-                || CommandTree.any(match, part -> part instanceof ExpressionColumn name && !isConstant(session, name))) {
+                || CommandTree.any(
+                        match, part -> part instanceof ExpressionColumn name && !isConstant(session, name))) {
             return false;
         }
         CommandTree.replaceOwn(match, operand -> operand.optimize(session));

@@ -75,7 +75,8 @@ final class MatchTexts {
                         parameters.add(indexes[at]);
                     }
                 }
-                matches.add(new Match(tokens.subList(from, to), i - from, 2 * depth + (isFunction ? 1 : 0), parameters));
+                matches.add(
+                        new Match(tokens.subList(from, to), i - from, 2 * depth + (isFunction ? 1 : 0), parameters));
                 lastEnd = isFunction ? lastEnd : to;
                 lastDepth = isFunction ? lastDepth : depth;
             }
