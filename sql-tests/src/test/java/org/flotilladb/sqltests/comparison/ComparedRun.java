@@ -79,7 +79,7 @@ final class ComparedRun implements AutoCloseable {
     private Connection admin;
     private Connection ours;
     private Neighbor neighbor;
-    /** Whether the transaction may stay on its catalog, because it has writes, locks or a snapshot. */
+    /** Whether the transaction may stay on its catalog, because it has writes, locks, a savepoint or a snapshot. */
     private boolean keepsCatalog;
 
     private String settings;
@@ -219,6 +219,7 @@ final class ComparedRun implements AutoCloseable {
             statements.add(isNew ? grammar.next() : earlier.get(random.nextInt(earlier.size())));
         }
         earlier.addAll(statements);
+        statements.add(random.nextInt(STATEMENTS_IN_ROUND), grammar.ofOneTable());
         List<Boolean> autocommits = Arrays.asList(true, false, random.nextBoolean());
         Collections.shuffle(autocommits, random);
         for (boolean autocommit : autocommits) {
@@ -253,6 +254,7 @@ final class ComparedRun implements AutoCloseable {
         if (!ours.getAutoCommit() && random.nextInt(5) == 0) {
             same(hasSavepoint && random.nextInt(4) > 0 ? "ROLLBACK TO SAVEPOINT p" : "SAVEPOINT p");
             hasSavepoint = true;
+            keepsCatalog = true;
         }
     }
 

@@ -179,11 +179,7 @@ public final class StatementGrammar {
         if (kind < 22) {
             return query(grammar, within(300, MAX_COST, () -> grammar.query(2)).sql());
         } else if (kind < 46) {
-            return new Generated(
-                    grammar.ofOneTable(random.nextInt(5) == 0 ? "v" + (1 + random.nextInt(3)) : table)
-                            .sql(),
-                    Form.QUERY,
-                    null);
+            return ofOneTable();
         } else if (kind < 52) {
             return special(grammar, table);
         } else if (kind < 65) {
@@ -192,6 +188,14 @@ public final class StatementGrammar {
             return new Generated(change(grammar, table), Form.WRITE, table);
         }
         return kind < 90 ? plainWrite(grammar, table, Form.WRITE) : plainWrite(grammar, table, Form.BATCH);
+    }
+
+    /** These queries are cheap, and reach the rarest shortcuts. */
+    Generated ofOneTable() {
+        String source =
+                random.nextInt(5) == 0 ? "v" + (1 + random.nextInt(3)) : TABLES.get(random.nextInt(TABLES.size()));
+        return new Generated(
+                new QueryGrammar(random, tables, true).ofOneTable(source).sql(), Form.QUERY, null);
     }
 
     private Generated query(QueryGrammar grammar, String query) {
