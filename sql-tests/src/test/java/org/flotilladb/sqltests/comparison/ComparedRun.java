@@ -91,6 +91,7 @@ final class ComparedRun implements AutoCloseable {
     private final Set<String> written = new TreeSet<>();
 
     private boolean hasSavepoint;
+    private boolean neighborWrites;
 
     /** Not in the first half of a run in memory, because its first position ends a shortcut of its Store. */
     private boolean records;
@@ -109,6 +110,7 @@ final class ComparedRun implements AutoCloseable {
         this.seed = seed;
         this.maxRows = List.of(2, 3, 5, 12, Integer.MAX_VALUE).get(random.nextInt(5));
         this.hasSnapshots = random.nextInt(8) == 0;
+        this.neighborWrites = !hasSnapshots;
         this.isLazy = random.nextInt(8) == 0;
         this.h2Admin = DriverManager.getConnection("jdbc:h2:mem:" + database + REFERENCE, "SA", "p");
     }
@@ -238,16 +240,21 @@ final class ComparedRun implements AutoCloseable {
     /** Runs writes with cascades and triggers, mostly in one transaction, which may come to be beyond its locks. */
     private void linkedRound() throws Exception {
         setAutoCommit(random.nextInt(5) == 0);
-        for (Generated statement : linked.story()) {
-            if (random.nextInt(10) == 0) {
+        List<Generated> story = linked.story();
+        // Such a transaction would fail after any commit of the neighbor, also an earlier one.
+        neighborWrites = !hasSnapshots && random.nextInt(5) < 3;
+        int exhaustedFrom = neighborWrites ? -1 : random.nextInt(story.size() + 1);
+        for (int i = 0; i < story.size(); i++) {
+            if (i == exhaustedFrom) {
                 history.add("/* beyond the locks */");
                 neighbor.exhaustLocks(true);
             }
-            compare(statement);
+            compare(story.get(i));
             maybeUseSavepoint();
         }
         endTransaction(random.nextInt(5) > 0);
         neighbor.exhaustLocks(false);
+        neighborWrites = !hasSnapshots;
     }
 
     private void maybeUseSavepoint() throws SQLException {
@@ -368,7 +375,7 @@ final class ComparedRun implements AutoCloseable {
         long[] usesBefore = uses();
         List<String> found = neighbor.disturb(
                 table,
-                !hasSnapshots,
+                neighborWrites,
                 () -> outcome(() -> {
                     // Some applications keep a statement, and others prepare it for each use.
                     if (history.size() % 3 == 0 && prepared.containsKey(statement.sql())) {

@@ -52,7 +52,6 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
         return exhaustsLocks;
     }
 
-    /** The neighbor writes nothing meanwhile, because a transaction without locks would fail at its commit. */
     void exhaustLocks(boolean exhausts) {
         exhaustsLocks = exhausts;
     }
@@ -77,7 +76,7 @@ final class Neighbor extends ShortcutProbe implements AutoCloseable {
      * @param writes false if a commit of the neighbor would be an error of the application's transaction
      */
     <T> T disturb(String table, boolean writes, Callable<T> statement) throws Exception {
-        int kind = random.nextInt(writes && !exhaustsLocks ? 12 : 8);
+        int kind = random.nextInt(writes ? 12 : 8);
         int id = 1 + random.nextInt(6);
         String view = "v" + (1 + random.nextInt(4));
         rowsRead.set(0);
