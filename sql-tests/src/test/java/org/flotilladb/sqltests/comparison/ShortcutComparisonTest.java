@@ -29,6 +29,7 @@ class ShortcutComparisonTest {
     private static final int ROUNDS = 30;
     private static final int MIN_USES = 100;
     private static final int MAX_FAILURES = 3;
+    private static final int RUNS_IN_REPORT = 14;
 
     /** A client has the most shortcuts. */
     private static final List<ComparedPlace> PLACES = List.of(
@@ -82,9 +83,12 @@ class ShortcutComparisonTest {
                         run.run(ROUNDS);
                     } catch (AssertionError | Exception e) {
                         failures.add("seed " + seed + ": " + e + "\n  " + run.describe());
-                        // A campaign goes on for an hour.
                         System.out.println(failures.get(failures.size() - 1));
                     }
+                }
+                // A campaign goes on for an hour, so it tells its failures at once, and how far it is.
+                if ((seed - SEED + 1) % RUNS_IN_REPORT == 0) {
+                    System.out.println(totals.statements + " statements so far, " + failures.size() + " failed runs");
                 }
             }
         }
