@@ -8,7 +8,7 @@ import picocli.CommandLine;
 
 /** Prints the public names of the build on the class path, one in a line. The arguments are names of SQL functions. */
 public class PublicNames {
-    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/(raft/|junit/|testcontainers/)?[^/-]+\\.class");
+    private static final Pattern PUBLIC_PACKAGES = Pattern.compile("org/flotilladb/((raft/|junit/|testcontainers/)?[^/-]+|spring/OnChange)\\.class");
     private static final Pattern OWN_TYPE = Pattern.compile("org\\.flotilladb\\.([a-z]\\w*\\.)*[A-Z][\\w$]*");
     /** H2's errors for an unknown function and for a wrong number of arguments. */
     private static final Set<Integer> NO_SUCH_FUNCTION = Set.of(90022, 90087, 7001);
@@ -28,6 +28,9 @@ public class PublicNames {
                 printFunction(connection, function);
             }
             List<String> tables = new ArrayList<>(List.of("FLOTILLA_STATUS()", "FLOTILLA_CHECK()", "FLOTILLA_REGIONS('T')"));
+            if (List.of(functions).contains("FLOTILLA_CHANGES")) {
+                tables.add("FLOTILLA_CHANGES(NULL, NULL)");
+            }
             ResultSet listed = connection.getMetaData().getTables(null, "FLOTILLA", null, null);
             while (listed.next()) {
                 tables.add("FLOTILLA." + listed.getString("TABLE_NAME"));
