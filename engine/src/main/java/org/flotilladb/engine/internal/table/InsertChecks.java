@@ -29,6 +29,9 @@ public final class InsertChecks {
     /** The maximum number of postponed checks. They are made when the number is reached. */
     private static final int MAX_PENDING = 4096;
 
+    /** Or when their rows take this much of the heap. */
+    private static final long MAX_PENDING_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
     /** An index that can reject a row. */
     interface Unique {
         /** Creates the error for a row whose key exists. */
@@ -81,6 +84,7 @@ public final class InsertChecks {
     private final KeyLocks locks;
     private final TakenSequenceValues given;
     private final List<Check> pending = new ArrayList<>();
+    private long pendingBytes;
     private Scope scope = Scope.NONE;
     private boolean commitFindsDuplicates;
     /** The table into which the current statement inserts. Null if nothing is postponed. */
@@ -114,6 +118,7 @@ public final class InsertChecks {
      */
     public void allow(Scope allowed, boolean commits) {
         pending.clear();
+        pendingBytes = 0;
         reset();
         scope = allowed;
         step = new Object();
@@ -225,7 +230,8 @@ public final class InsertChecks {
         if (postponesReferences) {
             pending.add(new Check(target, null, row, null));
         }
-        if (pending.size() >= ShortcutProbe.rows(MAX_PENDING)) {
+        pendingBytes += pending.isEmpty() ? 0 : row.getMemory();
+        if (pending.size() >= ShortcutProbe.rows(MAX_PENDING) || pendingBytes >= MAX_PENDING_BYTES) {
             runPostponed(session);
         }
         return postponesReferences;
@@ -264,6 +270,7 @@ public final class InsertChecks {
         }
         List<Check> all = new ArrayList<>(pending);
         pending.clear();
+        pendingBytes = 0;
         if (duplicates) {
             make(session, all);
             return;
@@ -276,6 +283,7 @@ public final class InsertChecks {
         } catch (DbException e) {
             // An earlier row may have a duplicate key.
             pending.clear();
+            pendingBytes = 0;
             make(session, all);
             throw e;
         }
