@@ -23,6 +23,7 @@ async function refresh() {
     ['Result', each => each.MESSAGE],
   ])), card('Scheduled statements', table(schedules, ['No statements are scheduled. To let rows expire: ', code("CALL FLOTILLA_SCHEDULE('old visits', '10min', 'DELETE FROM visits WHERE expires < CURRENT_TIMESTAMP')")], [
     ['Name', each => each.SCHEDULE_NAME],
+    ['Schema', each => each.SCHEMA_NAME],
     ['Every', each => duration(1000 * each.INTERVAL_SECONDS), 'unbroken'],
     ['Statement', each => [code(each.STATEMENT), each.LAST_ERROR && element('p.error', each.LAST_ERROR)], 'statement'],
     ['Last run', each => [state({ STATE: each.LAST_STATE }), ' ', each.LAST_ENDED?.replace(/\.\d+/, '')], 'unbroken'],

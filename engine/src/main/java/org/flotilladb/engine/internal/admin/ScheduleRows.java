@@ -5,6 +5,7 @@ import static org.flotilladb.engine.internal.admin.ClusterTable.column;
 import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.internal.batch.stored.ScheduleName;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.JobSchedule;
 import org.flotilladb.engine.internal.job.JobSchedule.RunResult;
@@ -33,7 +34,8 @@ final class ScheduleRows {
             column("LAST_STATE", TypeInfo.TYPE_VARCHAR),
             column("LAST_ENDED", TypeInfo.TYPE_TIMESTAMP_TZ),
             column("LAST_ROWS", TypeInfo.TYPE_BIGINT),
-            column("LAST_ERROR", TypeInfo.TYPE_VARCHAR)
+            column("LAST_ERROR", TypeInfo.TYPE_VARCHAR),
+            column("SCHEMA_NAME", TypeInfo.TYPE_VARCHAR)
         };
     }
 
@@ -53,16 +55,18 @@ final class ScheduleRows {
 
     private static Value[] row(JobSchedule schedule, boolean isRunning) {
         RunResult last = schedule.last();
+        ScheduleName name = ScheduleName.of(schedule);
         return new Value[] {
-            JobRows.text(schedule.name()),
+            JobRows.text(name.name()),
             ValueBigint.get(schedule.intervalSeconds()),
             JobRows.text(schedule.sql()),
             JobRows.text(schedule.user()),
             JobRows.number(isRunning ? schedule.job() : 0),
-            JobRows.text(last.job() == 0 ? "NONE" : schedule.hasFailed() ? "FAILED" : "DONE"),
+            JobRows.text(schedule.hasFailed() ? "FAILED" : last.job() == 0 ? "NONE" : "DONE"),
             JobRows.time(last.endedMs()),
             last.job() == 0 ? ValueNull.INSTANCE : ValueBigint.get(last.rows()),
-            JobRows.text(last.error())
+            JobRows.text(last.error()),
+            JobRows.text(name.schema())
         };
     }
 }

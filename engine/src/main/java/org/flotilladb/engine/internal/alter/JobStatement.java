@@ -8,11 +8,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.mirror.DatabaseSettings;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.statement.StatementText;
+import org.h2.engine.Database;
+import org.h2.engine.DbSettings;
 import org.h2.engine.Mode;
 import org.h2.engine.SessionLocal;
 import org.h2.mode.DefaultNullOrdering;
+import org.h2.util.StringUtils;
 import org.h2.util.TimeZoneProvider;
 
 /**
@@ -74,9 +78,30 @@ public record JobStatement(
     }
 
     /** Whether the settings that all sessions of a process share are those of the statement. */
-    public boolean fitsProcess(FlotillaDatabase database, SessionLocal session) {
-        JobStatement here = of(sql, database, session);
-        return urlSettings.equals(here.urlSettings) && mode.equals(here.mode) && nullOrdering.equals(here.nullOrdering);
+    public boolean fitsProcess(FlotillaDatabase database, Database mirror) {
+        DatabaseSettings here = DatabaseSettings.of(mirror);
+        return processSettings()
+                .equals(describe(
+                        onlyKept(database.settings()),
+                        here.mode().getName(),
+                        here.nullOrdering().name()));
+    }
+
+    /** Returns those settings as in a URL. */
+    public String processSettings() {
+        return describe(urlSettings, mode, nullOrdering);
+    }
+
+    /** Two URLs may write one value in different ways, or omit a default. */
+    private static String describe(Map<String, String> url, String mode, String nullOrdering) {
+        StringBuilder text = new StringBuilder("MODE=" + mode + ";DEFAULT_NULL_ORDERING=" + nullOrdering);
+        new TreeMap<>(url).forEach((name, given) -> {
+            String value = name.equals("DEFAULT_ESCAPE") ? given : StringUtils.toUpperEnglish(given);
+            if (!value.equalsIgnoreCase(DbSettings.DEFAULT.getSettings().get(name))) {
+                text.append(';').append(name).append('=').append(value);
+            }
+        });
+        return text.toString();
     }
 
     /** Leaves the settings of the process as they are. */

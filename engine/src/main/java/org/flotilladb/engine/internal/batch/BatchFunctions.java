@@ -3,15 +3,20 @@ package org.flotilladb.engine.internal.batch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.internal.alter.CatalogEdit;
 import org.flotilladb.engine.internal.alter.JobStatement;
-import org.flotilladb.engine.internal.batch.BatchCheckpoint.RowPosition;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint.RowPosition;
+import org.flotilladb.engine.internal.batch.stored.ScheduleName;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.h2.H2Sessions;
@@ -82,9 +87,12 @@ public final class BatchFunctions {
                 functions -> functions.schedule(checkedName(name), ScheduleInterval.seconds(interval), sql));
     }
 
-    /** {@code CALL FLOTILLA_UNSCHEDULE(name)}. Returns whether the schedule has existed. */
+    /** {@code CALL FLOTILLA_UNSCHEDULE(name)}. The name may begin with a schema. Returns whether the schedule has existed. */
     public static boolean unschedule(Connection connection, @Nullable String name) throws SQLException {
-        return called(connection, functions -> functions.unschedule(checkedName(name)));
+        // With its schema, a name may exceed the limit.
+        return called(
+                connection,
+                functions -> functions.unschedule(name == null || name.isEmpty() ? checkedName(name) : name));
     }
 
     private static String checkedName(@Nullable String name) throws SQLException {
@@ -96,7 +104,7 @@ public final class BatchFunctions {
     }
 
     /** Checks the statement in a session like that of its job, which has no temporary tables of this one. */
-    private BatchCheckpoint checked(@Nullable String sql, String schedule) throws SQLException {
+    private BatchCheckpoint checked(@Nullable String sql) throws SQLException {
         if (sql == null || sql.length() > MAX_STATEMENT_LENGTH) {
             throw SqlErrorConverter.invalid(
                     "A statement in batches must be a text of up to " + MAX_STATEMENT_LENGTH + " characters.");
@@ -104,9 +112,9 @@ public final class BatchFunctions {
         JobStatement statement = JobStatement.of(sql.strip(), database, session);
         byte[] drops = CatalogKeys.userDrops(database.id(), statement.user());
         long userDrops = StoredNumber.of(database.transactions().read(reader -> reader.get(drops)));
-        BatchCheckpoint checkpoint = new BatchCheckpoint(statement, userDrops, schedule, RowPosition.START);
+        BatchCheckpoint checkpoint = new BatchCheckpoint(statement, userDrops, "", RowPosition.START);
         try (BatchSession trial = new BatchSession(database, checkpoint)) {
-            trial.checkedTable();
+            trial.check();
         }
         return checkpoint;
     }
@@ -119,7 +127,7 @@ public final class BatchFunctions {
                     "The batches have transactions of their own, which would wait for the locks of this one: commit first.",
                     "25001");
         }
-        BatchCheckpoint checkpoint = checked(sql, "");
+        BatchCheckpoint checkpoint = checked(sql);
         JobStatement statement = checkpoint.statement();
         long id = database.jobs().reserveId(JobKind.BATCHES);
         LeasedJob job;
@@ -180,41 +188,66 @@ public final class BatchFunctions {
 
     // ---- by a schedule ----------------------------------------------------------------------------------------------
 
-    private String schedule(String name, long intervalSeconds, @Nullable String sql) throws SQLException {
-        BatchCheckpoint checkpoint = checked(sql, name);
-        JobStatement statement = checkpoint.statement();
-        JobSchedule wanted = new JobSchedule(
-                name, intervalSeconds, statement.sql(), statement.user(), checkpoint.toBytes(), 0, 0, RunResult.NONE);
+    private String schedule(String text, long intervalSeconds, @Nullable String sql) throws SQLException {
+        BatchCheckpoint checked = checked(sql);
+        JobStatement statement = checked.statement();
+        ScheduleName name = ScheduleName.in(statement.schema(), text);
         // With a new version of the catalog, the other processes notice the schedule.
         try (CatalogEdit edit = new CatalogEdit(database, CATALOG_TIMEOUT_MS)) {
             KeyTransaction transaction = edit.transaction();
-            JobSchedule before = locked(transaction, name);
-            if (before == null && JobSchedule.all(transaction, database.id()).size() >= MAX_SCHEDULES) {
+            List<JobSchedule> all = JobSchedule.all(transaction, database.id());
+            String key = all.stream()
+                    .filter(each -> ScheduleName.of(each).equals(name))
+                    .map(JobSchedule::name)
+                    .findFirst()
+                    .orElse(name.keyAmong(all));
+            JobSchedule before = locked(transaction, key);
+            if (before == null && all.size() >= MAX_SCHEDULES) {
                 throw SqlErrorConverter.invalid(
                         "The database has " + MAX_SCHEDULES
                                 + " schedules: look at FLOTILLA.SCHEDULES, and remove one with CALL FLOTILLA_UNSCHEDULE(name).");
             }
+            byte[] first = new BatchCheckpoint(statement, checked.userDrops(), key, RowPosition.START).toBytes();
             if (before == null
                     || before.intervalSeconds() != intervalSeconds
-                    || !Arrays.equals(before.firstCheckpoint(), wanted.firstCheckpoint())) {
+                    || !Arrays.equals(before.firstCheckpoint(), first)) {
                 cancelJobOf(before);
-                wanted.store(transaction, database.id());
+                new JobSchedule(
+                                key,
+                                intervalSeconds,
+                                statement.sql(),
+                                statement.user(),
+                                first,
+                                0,
+                                0,
+                                RunResult.NONE,
+                                false)
+                        .store(transaction, database.id());
                 edit.commit();
             }
         }
         database.jobs().lookForWork();
-        return "The statement of '" + name + "' runs every " + intervalSeconds
+        return "The statement of '" + text + "' runs every " + intervalSeconds
                 + " s. FLOTILLA.SCHEDULES shows its last result.";
     }
 
-    private boolean unschedule(String name) {
+    private boolean unschedule(String text) {
+        ScheduleName own = ScheduleName.in(session.getCurrentSchemaName(), text);
         try (CatalogEdit edit = new CatalogEdit(database, CATALOG_TIMEOUT_MS)) {
             KeyTransaction transaction = edit.transaction();
-            JobSchedule before = locked(transaction, name);
+            List<JobSchedule> all = JobSchedule.all(transaction, database.id());
+            JobSchedule before = Stream.<Predicate<JobSchedule>>of(
+                            each -> ScheduleName.of(each).equals(own),
+                            each -> ScheduleName.of(each).isWrittenAs(text),
+                            each -> each.isGlobal() && each.name().equals(text))
+                    .flatMap(meaning -> all.stream().filter(meaning))
+                    .findFirst()
+                    .map(found -> locked(transaction, found.name()))
+                    .orElse(null);
             if (before != null) {
                 cancelJobOf(before);
                 transaction.makesRoom();
-                transaction.delete(CatalogKeys.schedule(database.id(), name));
+                transaction.delete(CatalogKeys.schedule(database.id(), before.name()));
                 edit.commit();
             }
             return before != null;

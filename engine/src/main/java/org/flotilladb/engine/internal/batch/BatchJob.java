@@ -6,7 +6,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.Progress;
-import org.flotilladb.engine.internal.batch.BatchCheckpoint.RowPosition;
+import org.flotilladb.engine.internal.alter.JobStatement;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint.RowPosition;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.job.JobSchedule;
@@ -81,6 +83,11 @@ final class BatchJob {
         return Progress.counted(position.changedRows(), "row", "rows");
     }
 
+    static String otherSettings(JobStatement statement) {
+        return "The statement needs a process with the settings " + statement.processSettings()
+                + ". Give these to its URL, or repeat the call in one of its connections.";
+    }
+
     private void run() {
         Exception failure = new IllegalStateException("The thread of the job has ended with an Error.");
         try {
@@ -98,8 +105,7 @@ final class BatchJob {
         for (int failures = 1; !position.isOver(); failures++) {
             try (BatchSession session = new BatchSession(database, first)) {
                 if (!session.hasSameSettings()) {
-                    throw new UnsuitedException(
-                            "the MODE or other settings of its URL differ from those of the statement");
+                    throw new UnsuitedException(otherSettings(first.statement()));
                 }
                 job.interruptWith(session::cancel);
                 while (!position.isOver()) {
@@ -153,9 +159,12 @@ final class BatchJob {
         }
     }
 
+    static String shortened(String error) {
+        return error.substring(0, Math.min(error.length(), MAX_ERROR_LENGTH));
+    }
+
     private void recordEnd(@Nullable SQLException failure) {
-        String message = failure == null ? "" : "After " + changedRows() + ": " + failure.getMessage();
-        String error = message.substring(0, Math.min(message.length(), MAX_ERROR_LENGTH));
+        String error = failure == null ? "" : shortened("After " + changedRows() + ": " + failure.getMessage());
         boolean isCancelled = failure != null && job.isStopped();
         database.transactions().run(transaction -> {
             transaction.makesRoom();

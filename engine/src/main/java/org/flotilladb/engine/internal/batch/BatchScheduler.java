@@ -1,38 +1,59 @@
 package org.flotilladb.engine.internal.batch;
 
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
+import org.flotilladb.engine.internal.alter.JobStatement;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.JobSchedule;
+import org.flotilladb.engine.internal.job.JobSchedule.RunResult;
 import org.flotilladb.engine.internal.job.LeasedJob;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts the scheduled jobs of one database when they are due, and continues the jobs in batches that have lost their owner. It polls
  * only while the database has schedules or such jobs. Thread-safe.
  */
 public final class BatchScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchScheduler.class);
+
     private static final long MIN_POLL_MS = 1000;
 
     /** Also the time after which this process notices a job that another one has started. */
     private static final long MAX_POLL_MS = 10_000;
 
+    /** By then each process that can run a schedule has tried to. */
+    private static final long MAX_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(MAX_POLL_MS + MIN_POLL_MS);
+
     private static final int MAX_UNSUITED = 1000;
+    private static final String NOT_RUN = "No process that uses the database can run the schedule. ";
 
     private final FlotillaDatabase database;
     private final JobRegistry jobs;
 
-    /** The statements for which this process lacks the settings or classes. */
-    private final Set<String> unsuited = ConcurrentHashMap.newKeySet();
+    /** Why this process has left the jobs of statements to others. It tries again when the catalog has changed. */
+    private final Map<JobStatement, String> unsuited = new ConcurrentHashMap<>();
+
+    /** Since when the schedules that this process cannot run have been waiting for another one. Only for the poll. */
+    private final Map<NextRun, Long> waitingSinceNs = new ConcurrentHashMap<>();
+
+    private record NextRun(String schedule, long lastJob) {}
 
     /** Guarded by this. */
     private @Nullable Future<?> nextPoll;
@@ -44,6 +65,7 @@ public final class BatchScheduler {
 
     /** Called when the catalog has a new version, as after each new schedule and each call of FLOTILLA_IN_BATCHES. */
     public void look() {
+        unsuited.clear();
         try {
             if (readWork().isEmpty()) {
                 return;
@@ -92,43 +114,90 @@ public final class BatchScheduler {
         OpenWork work = readWork();
         work.jobs.forEach(this::continueIfAbandoned);
         long delayMs = work.jobs.isEmpty() ? MAX_POLL_MS : MIN_POLL_MS;
+        Set<NextRun> waiting = new HashSet<>();
         for (JobSchedule schedule : work.schedules) {
             long dueInMs = schedule.dueInMs(System.currentTimeMillis());
-            if (dueInMs == 0 && work.jobs.stream().noneMatch(job -> job.id() == schedule.job())) {
-                start(schedule);
+            boolean hasJob = work.jobs.stream().anyMatch(job -> job.id() == schedule.job());
+            BatchCheckpoint checkpoint = BatchCheckpoint.of(schedule.firstCheckpoint());
+            String obstacle = checkpoint == null ? null : obstacle(checkpoint.statement());
+            if (checkpoint != null && obstacle != null && (dueInMs == 0 || hasJob)) {
+                waiting.add(new NextRun(schedule.name(), schedule.job()));
+                reportIfLeft(schedule, checkpoint.statement(), hasJob, obstacle);
+            } else if (checkpoint != null && dueInMs == 0 && !hasJob) {
+                start(schedule, checkpoint);
             }
             delayMs = Math.min(delayMs, Math.max(MIN_POLL_MS, dueInMs));
         }
+        waitingSinceNs.keySet().retainAll(waiting);
         return work.isEmpty() ? 0 : delayMs;
     }
 
     private void continueIfAbandoned(JobRecord record) {
-        BatchCheckpoint checkpoint = runnable(record.checkpoint());
-        LeasedJob job = checkpoint == null ? null : jobs.tryTakeOver(record.id());
-        if (checkpoint != null && job != null) {
-            run(job, checkpoint);
+        BatchCheckpoint checkpoint = BatchCheckpoint.of(record.checkpoint());
+        if (checkpoint != null && obstacle(checkpoint.statement()) == null) {
+            LeasedJob job = jobs.tryTakeOver(record.id());
+            if (job != null) {
+                run(job, checkpoint);
+            }
         }
     }
 
-    private @Nullable BatchCheckpoint runnable(byte[] stored) {
-        BatchCheckpoint checkpoint = BatchCheckpoint.of(stored);
-        return checkpoint == null || unsuited.contains(checkpoint.statement().sql()) ? null : checkpoint;
+    /** Returns why this process cannot run a statement, or null. */
+    private @Nullable String obstacle(JobStatement statement) {
+        CatalogMirror mirror = database.knownMirror();
+        return mirror != null && !statement.fitsProcess(database, mirror.database())
+                ? BatchJob.otherSettings(statement)
+                : unsuited.get(statement);
+    }
+
+    /** Records a failure if no other process starts or continues the job of a schedule. The next end of a job replaces it. */
+    private void reportIfLeft(JobSchedule seen, JobStatement statement, boolean hasJob, String obstacle) {
+        long sinceNs = waitingSinceNs.computeIfAbsent(new NextRun(seen.name(), seen.job()), run -> System.nanoTime());
+        String error = BatchJob.shortened(NOT_RUN + obstacle);
+        // A process with the right settings knows the better reason.
+        boolean isReported = seen.hasFailed()
+                && seen.last().job() == 0
+                && (seen.last().error().equals(error)
+                        || !seen.last().error().equals(NOT_RUN + BatchJob.otherSettings(statement)));
+        if (isReported || System.nanoTime() - sinceNs < MAX_WAIT_NS || (hasJob && !isAbandoned(seen.job()))) {
+            return;
+        }
+        database.transactions().run(transaction -> {
+            JobSchedule now = unchanged(transaction, seen);
+            if (now != null && now.last().equals(seen.last())) {
+                transaction.makesRoom();
+                now.ended(new RunResult(0, System.currentTimeMillis(), 0, error))
+                        .store(transaction, database.id());
+            }
+            return 0;
+        });
+        LOG.warn("The schedule '{}' of {} does not run. {}", seen.name(), database.name(), obstacle);
+    }
+
+    private boolean isAbandoned(long id) {
+        LeasedJob job = jobs.tryTakeOver(id);
+        if (job != null) {
+            job.close();
+        }
+        return job != null;
+    }
+
+    /** Returns the stored schedule, or null if it has another statement or job by now. */
+    private @Nullable JobSchedule unchanged(KeyTransaction transaction, JobSchedule seen) {
+        JobSchedule now = JobSchedule.find(transaction, database.id(), seen.name());
+        return now != null && now.job() == seen.job() && Arrays.equals(now.firstCheckpoint(), seen.firstCheckpoint())
+                ? now
+                : null;
     }
 
     /** The transaction writes the schedule, so one of several processes wins. */
-    private void start(JobSchedule seen) {
-        BatchCheckpoint checkpoint = runnable(seen.firstCheckpoint());
-        if (checkpoint == null) {
-            return;
-        }
+    private void start(JobSchedule seen, BatchCheckpoint checkpoint) {
         long id = jobs.reserveId(JobKind.BATCHES);
         LeasedJob[] recorded = new LeasedJob[1];
         database.transactions().run(transaction -> {
             recorded[0] = null;
-            JobSchedule now = JobSchedule.find(transaction, database.id(), seen.name());
-            if (now != null
-                    && now.job() == seen.job()
-                    && Arrays.equals(now.firstCheckpoint(), seen.firstCheckpoint())) {
+            JobSchedule now = unchanged(transaction, seen);
+            if (now != null) {
                 // Frequent runs would displace all other jobs from the history.
                 jobs.purge(transaction, now.job());
                 now.started(id, System.currentTimeMillis()).store(transaction, database.id());
@@ -147,7 +216,7 @@ public final class BatchScheduler {
                 .start()
                 .whenComplete((rows, failure) -> {
                     if (failure instanceof BatchJob.UnsuitedException && unsuited.size() < MAX_UNSUITED) {
-                        unsuited.add(checkpoint.statement().sql());
+                        unsuited.put(checkpoint.statement(), String.valueOf(failure.getMessage()));
                     }
                 });
     }

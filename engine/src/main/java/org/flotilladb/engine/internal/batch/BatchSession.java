@@ -2,10 +2,12 @@ package org.flotilladb.engine.internal.batch;
 
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.SQLSyntaxErrorException;
 import java.util.Objects;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.alter.JobStatement;
-import org.flotilladb.engine.internal.batch.BatchCheckpoint.RowPosition;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint;
+import org.flotilladb.engine.internal.batch.stored.BatchCheckpoint.RowPosition;
 import org.flotilladb.engine.internal.h2.CommandTree;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.H2Statements;
@@ -25,10 +27,12 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.command.Prepared;
 import org.h2.command.dml.DataChangeStatement;
 import org.h2.command.dml.Delete;
+import org.h2.command.dml.MergeUsing;
 import org.h2.command.dml.Update;
 import org.h2.engine.Right;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Rownum;
+import org.h2.expression.function.table.TableFunction;
 import org.h2.message.DbException;
 import org.h2.table.TableFilter;
 
@@ -58,16 +62,36 @@ final class BatchSession implements AutoCloseable {
 
     /** Whether this process reads the statement as the one in which the user has written it. */
     boolean hasSameSettings() {
-        return statement.fitsProcess(database, session.h2Session());
+        return statement.fitsProcess(database, session.h2Session().getDatabase());
+    }
+
+    /** Throws unless the statement can run in batches. */
+    void check() throws SQLException {
+        checkedTable();
+        String sql = sqlOfBatch();
+        session.prepare(sql, h2 -> {
+            try (PreparedStatement unused = h2.prepareStatement(sql)) {
+                return true;
+            } catch (SQLException e) {
+                refuseIf(
+                        e instanceof SQLSyntaxErrorException,
+                        "is not valid with a condition on _ROWID_: run it as one statement");
+                throw e;
+            }
+        });
+    }
+
+    private String sqlOfBatch() {
+        return new StatementText(statement.sql(), session.h2Session().getMode()).onRangeOfRows();
     }
 
     /** Returns the table of the statement. Throws unless the statement has the same effect in batches as at once. */
-    KeySpaceTable checkedTable() throws SQLException {
+    private KeySpaceTable checkedTable() throws SQLException {
         String sql = statement.sql();
         // The session has checked the text, for example against Java code, before it runs this work.
         return session.prepare(sql, h2 -> {
             try {
-                return checkedTable(H2Sessions.of(h2), sql);
+                return checkedTable(H2Sessions.of(h2), h2.nativeSQL(sql));
             } catch (DbException e) {
                 throw e.getSQLException();
             }
@@ -80,6 +104,9 @@ final class BatchSession implements AutoCloseable {
         if (!(change instanceof DataChangeStatement known && known.getTable() instanceof KeySpaceTable table)) {
             throw SqlErrorConverter.invalid("Only one UPDATE or DELETE of a stored table can run in batches.");
         }
+        refuseIf(
+                change instanceof MergeUsing,
+                "has a FROM, whose rows each batch would read anew: use subqueries, as in SET c = (SELECT ...) WHERE EXISTS (...)");
         h2.getUser().checkTableRight(table, change instanceof Update ? Right.UPDATE : Right.DELETE);
         TableFilter own =
                 change instanceof Update update ? update.getTableFilter() : ((Delete) change).getTableFilter();
@@ -94,6 +121,12 @@ final class BatchSession implements AutoCloseable {
                 CommandTree.any(
                         change, part -> part instanceof TableFilter each && each != own && each.getTable() == table),
                 "has a query on its own table, which would see the earlier batches: store its result in another table first");
+        refuseIf(
+                CommandTree.any(
+                        change,
+                        part -> part instanceof TableFunction call
+                                && call.getName().equalsIgnoreCase("FLOTILLA_AS_OF")),
+                "reads FLOTILLA_AS_OF, which a job may not: copy these rows with CREATE TABLE ... AS first");
         int numberColumn = table.getMainIndexColumn();
         refuseIf(
                 change instanceof Update update && numberColumn >= 0 && H2Statements.assigns(update, numberColumn),
@@ -163,7 +196,7 @@ final class BatchSession implements AutoCloseable {
     }
 
     private long change(long from, long upTo) throws SQLException {
-        String sql = new StatementText(statement.sql(), session.h2Session().getMode()).onRangeOfRows();
+        String sql = sqlOfBatch();
         return session.execute(sql, h2 -> {
             try (PreparedStatement batch = h2.prepareStatement(sql)) {
                 batch.setLong(1, from);

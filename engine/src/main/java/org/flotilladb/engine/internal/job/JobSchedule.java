@@ -12,10 +12,12 @@ import org.flotilladb.engine.keyspace.KeyTransaction;
 /**
  * A statement that runs as a job at intervals, as the key space stores it. Immutable.
  *
+ * @param name as in its key, which may include the schema
  * @param firstCheckpoint of each of its jobs
  * @param job the newest one; 0 before the first
  * @param startedMs when that job was started
  * @param last of the newest job that has recorded its end
+ * @param isGlobal whether an earlier release has stored it, for which a name was the same in all schemas
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record JobSchedule(
@@ -26,24 +28,25 @@ public record JobSchedule(
         byte[] firstCheckpoint,
         long job,
         long startedMs,
-        RunResult last) {
+        RunResult last,
+        boolean isGlobal) {
 
     private static final int FORMAT = 1;
 
     /**
-     * @param job 0 if none has ended
-     * @param error empty unless the job has failed
+     * @param job 0 if none has ended, or if no process can run the next one
+     * @param error empty unless the job has failed or cannot run
      */
     public record RunResult(long job, long endedMs, long rows, String error) {
         public static final RunResult NONE = new RunResult(0, 0, 0, "");
     }
 
     public JobSchedule started(long nextJob, long nowMs) {
-        return new JobSchedule(name, intervalSeconds, sql, user, firstCheckpoint, nextJob, nowMs, last);
+        return new JobSchedule(name, intervalSeconds, sql, user, firstCheckpoint, nextJob, nowMs, last, isGlobal);
     }
 
     public JobSchedule ended(RunResult result) {
-        return new JobSchedule(name, intervalSeconds, sql, user, firstCheckpoint, job, startedMs, result);
+        return new JobSchedule(name, intervalSeconds, sql, user, firstCheckpoint, job, startedMs, result, isGlobal);
     }
 
     /** A start in the far future was recorded with a wrong clock, and delays nothing. */
@@ -66,6 +69,10 @@ public record JobSchedule(
         out.block(firstCheckpoint);
         List.of(job, startedMs, last.job, last.endedMs, last.rows).forEach(out::number);
         out.text(last.error);
+        if (!isGlobal) {
+            // Earlier releases neither write nor read this byte.
+            out.write(1);
+        }
         transaction.put(CatalogKeys.schedule(database, name), out.toBytes());
     }
 
@@ -83,7 +90,8 @@ public record JobSchedule(
                 in.block(),
                 in.number(),
                 in.number(),
-                new RunResult(in.number(), in.number(), in.number(), in.text()));
+                new RunResult(in.number(), in.number(), in.number(), in.text()),
+                in.position() == stored.length);
     }
 
     /** Returns null if there is none. */

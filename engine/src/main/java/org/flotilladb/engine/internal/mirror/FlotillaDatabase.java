@@ -286,7 +286,7 @@ public final class FlotillaDatabase implements SqlDatabase {
     }
 
     /** Returns the shared mirror, or null if no session has needed one so far. */
-    CatalogMirror knownMirror() {
+    public CatalogMirror knownMirror() {
         return mirror;
     }
 

@@ -121,11 +121,15 @@ public final class StatementText {
 
     /**
      * Limits one valid UPDATE or DELETE to the row numbers between two parameters. The CASE hides its own condition from the planner,
-     * which might otherwise search a whole index for each range.
+     * which might otherwise search a whole index for each range. H2 ignores the ORDER BY of an UPDATE, so it is left out.
      */
     public String onRangeOfRows() {
         List<Token> statement = statements.get(0);
-        int end = endOfFirst();
+        int order = SqlTokens.indexOutsideParentheses(statement, "ORDER", 0);
+        boolean isOrdered = order >= 0
+                && order + 1 < statement.size()
+                && statement.get(order + 1).is("BY");
+        int end = isOrdered ? statement.get(order).start() : endOfFirst();
         int where = SqlTokens.indexOutsideParentheses(statement, "WHERE", 0);
         int head = where < 0 ? end : statement.get(where).start();
         return sql.substring(0, head) + "\nWHERE _ROWID_ BETWEEN ? AND ?"

@@ -1,4 +1,4 @@
-package org.flotilladb.engine.internal.batch;
+package org.flotilladb.engine.internal.batch.stored;
 
 import org.flotilladb.engine.internal.alter.JobStatement;
 import org.flotilladb.engine.internal.codec.RowReader;
@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * What a job in batches runs, and how far it has come. Immutable.
  *
  * @param userDrops how often a user with the name of the statement's user had been dropped
- * @param schedule its name; empty for a job that a user has started
+ * @param schedule its stored name; empty for a job that a user has started
  */
-record BatchCheckpoint(JobStatement statement, long userDrops, String schedule, RowPosition position) {
+public record BatchCheckpoint(JobStatement statement, long userDrops, String schedule, RowPosition position) {
     private static final int FORMAT = 1;
 
     /**
@@ -19,20 +19,20 @@ record BatchCheckpoint(JobStatement statement, long userDrops, String schedule, 
      * @param next the lowest row number that no batch has covered
      * @param last the highest row number at the start
      */
-    record RowPosition(long table, long next, long last, boolean isOver, long visitedRows, long changedRows) {
-        static final RowPosition START = new RowPosition(0, Long.MIN_VALUE, 0, false, 0, 0);
+    public record RowPosition(long table, long next, long last, boolean isOver, long visitedRows, long changedRows) {
+        public static final RowPosition START = new RowPosition(0, Long.MIN_VALUE, 0, false, 0, 0);
 
         /** @param upTo the highest row number of the batch */
-        RowPosition after(long upTo, long visited, long changed) {
+        public RowPosition after(long upTo, long visited, long changed) {
             return new RowPosition(table, upTo + 1, last, upTo == last, visitedRows + visited, changedRows + changed);
         }
     }
 
-    BatchCheckpoint at(RowPosition next) {
+    public BatchCheckpoint at(RowPosition next) {
         return new BatchCheckpoint(statement, userDrops, schedule, next);
     }
 
-    byte[] toBytes() {
+    public byte[] toBytes() {
         RowWriter out = new RowWriter();
         out.number(FORMAT);
         statement.write(out);
@@ -48,7 +48,7 @@ record BatchCheckpoint(JobStatement statement, long userDrops, String schedule, 
     }
 
     /** Returns null for the format of a newer release. */
-    static @Nullable BatchCheckpoint of(byte[] stored) {
+    public static @Nullable BatchCheckpoint of(byte[] stored) {
         RowReader in = new RowReader(stored);
         return in.number() != FORMAT
                 ? null
