@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.QueryStreams;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.job.LeasedJob;
@@ -53,7 +54,9 @@ final class QueryCopy implements ResultTarget {
         job.interruptWith(session::cancel);
         try {
             plan.run().evaluate(snapshot, connection -> {
-                runQuery(statement.query());
+                try (FunctionPath path = new FunctionPath(session)) {
+                    runQuery(statement.query());
+                }
                 return null;
             });
         } catch (SQLException | DbException e) {

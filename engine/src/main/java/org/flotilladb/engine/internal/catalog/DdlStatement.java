@@ -80,8 +80,9 @@ public final class DdlStatement {
         return writerWait;
     }
 
+    /** A query of the past may take long, and the catalog does not tell its size. */
     public boolean needsPrivateMirror() {
-        return needsPrivateMirror;
+        return needsPrivateMirror || description.has(Trait.READS_HISTORY);
     }
 
     /** Called before each attempt. */

@@ -7,27 +7,21 @@ import org.h2.constraint.ConstraintCheck;
 import org.h2.constraint.ConstraintDomain;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
-import org.h2.expression.ExpressionVisitor;
 import org.h2.expression.condition.CompareLike;
 import org.h2.expression.function.RegexpFunction;
 import org.h2.schema.Domain;
 import org.h2.table.Column;
-import org.h2.table.ColumnResolver;
 import org.h2.table.Table;
-import org.h2.table.TableFilter;
-import org.h2.value.TypeInfo;
 
 /**
  * Takes the place of a LIKE or a regular expression in a plan. H2 checks for a cancellation only between rows, and one match can take
  * years. The subclasses compute the same value, and check meanwhile. Safe for as many threads as the original.
  */
-public abstract sealed class CancellableMatch extends Expression permits LikeMatch, RegexpMatch {
+public abstract sealed class CancellableMatch extends ReplacedExpression permits LikeMatch, RegexpMatch {
     private static final int CHECK_EVERY_CHARS = 1 << 12;
 
-    final Expression original;
-
     CancellableMatch(Expression original) {
-        this.original = original;
+        super(original);
     }
 
     /** Returns whether a part of a plan must be replaced. */
@@ -123,91 +117,5 @@ public abstract sealed class CancellableMatch extends Expression permits LikeMat
         public String toString() {
             return text;
         }
-    }
-
-    /** Code that inspects a plan, such as the push-down, gets the original. */
-    @Override
-    public Expression getNonAliasExpression() {
-        return original;
-    }
-
-    @Override
-    public TypeInfo getType() {
-        return original.getType();
-    }
-
-    @Override
-    public void mapColumns(ColumnResolver resolver, int level, int state) {
-        original.mapColumns(resolver, level, state);
-    }
-
-    @Override
-    public Expression optimize(SessionLocal session) {
-        return original.optimize(session);
-    }
-
-    @Override
-    public void setEvaluatable(TableFilter filter, boolean value) {
-        original.setEvaluatable(filter, value);
-    }
-
-    @Override
-    public boolean needParentheses() {
-        return original.needParentheses();
-    }
-
-    @Override
-    public StringBuilder getUnenclosedSQL(StringBuilder builder, int flags) {
-        return original.getUnenclosedSQL(builder, flags);
-    }
-
-    @Override
-    public StringBuilder getWhenSQL(StringBuilder builder, int flags) {
-        return original.getWhenSQL(builder, flags);
-    }
-
-    @Override
-    public boolean isWhenConditionOperand() {
-        return original.isWhenConditionOperand();
-    }
-
-    @Override
-    public void updateAggregate(SessionLocal session, int stage) {
-        original.updateAggregate(session, stage);
-    }
-
-    @Override
-    public boolean isEverything(ExpressionVisitor visitor) {
-        return original.isEverything(visitor);
-    }
-
-    @Override
-    public int getCost() {
-        return original.getCost();
-    }
-
-    @Override
-    public void createIndexConditions(SessionLocal session, TableFilter filter) {
-        original.createIndexConditions(session, filter);
-    }
-
-    @Override
-    public String getAlias(SessionLocal session, int column) {
-        return original.getAlias(session, column);
-    }
-
-    @Override
-    public String getColumnNameForView(SessionLocal session, int column, boolean isCte) {
-        return original.getColumnNameForView(session, column, isCte);
-    }
-
-    @Override
-    public int getSubexpressionCount() {
-        return original.getSubexpressionCount();
-    }
-
-    @Override
-    public Expression getSubexpression(int index) {
-        return original.getSubexpression(index);
     }
 }

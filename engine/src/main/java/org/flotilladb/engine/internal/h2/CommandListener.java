@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.h2;
 
 import java.sql.SQLException;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.flotilladb.engine.Shortcut;
 import org.h2.api.DatabaseEventListener;
@@ -34,12 +35,17 @@ public final class CommandListener implements DatabaseEventListener {
             (ThreadLocal<?>) H2Fields.SESSION_OF_THREAD.getStatic(SessionLocal.class);
 
     private final BiFunction<SessionLocal, Prepared, Runnable> beforeNested;
+    private final Consumer<Prepared> withHistory;
     private volatile boolean outOfMemory;
     /** The modification number of the catalog whose views are detached. */
     private volatile long detachedAt = -1;
 
-    /** @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null */
-    public CommandListener(BiFunction<SessionLocal, Prepared, Runnable> beforeNested) {
+    /**
+     * @param beforeNested called before a statement of a function or trigger; returns what to run at its end, or null
+     * @param withHistory called with each new plan that reads the past, and again when H2 may have planned more of it
+     */
+    public CommandListener(BiFunction<SessionLocal, Prepared, Runnable> beforeNested, Consumer<Prepared> withHistory) {
+        this.withHistory = withHistory;
         this.beforeNested = beforeNested;
     }
 
@@ -47,15 +53,14 @@ public final class CommandListener implements DatabaseEventListener {
     @Override
     @SuppressWarnings("StringEquality")
     public void setProgress(int state, String sql, long rows, long max) {
-        if (state == STATE_STATEMENT_PROGRESS && rows == 0) {
-            // H2 reports this before the first row of each query.
-            return;
-        }
         RunningCommand running = RunningCommand.innermost();
         if (state == STATE_STATEMENT_START) {
             starts(running, sql);
         } else if (running != null && state == STATE_STATEMENT_END && running.sql == sql) {
             running.succeeded();
+        } else if (running != null && state == STATE_STATEMENT_PROGRESS && rows == 0) {
+            // H2 reports this before the first row of each query.
+            passHistory(running);
         } else if (running != null && state == STATE_STATEMENT_PROGRESS) {
             running.produced(rows);
         }
@@ -96,6 +101,7 @@ public final class CommandListener implements DatabaseEventListener {
         Prepared statement = CommandTree.first(command);
         PreparedPlans.release(statement);
         RunningCommand running = RunningCommand.begin(session, statement, command, sql);
+        passHistory(running);
         chooseStreams(session, running);
         if (running.statement() instanceof DefineCommand || statement instanceof ExecuteImmediate) {
             Database database = session.getDatabase();
@@ -118,6 +124,13 @@ public final class CommandListener implements DatabaseEventListener {
         }
     }
 
+    private void passHistory(RunningCommand running) {
+        if (running.readsHistory) {
+            running.readsHistory = running.plansLate;
+            withHistory.accept(running.statement());
+        }
+    }
+
     private void detachViews(Database database) {
         long catalogId = database.getModificationMetaId();
         if (detachedAt != catalogId) {
@@ -126,11 +139,14 @@ public final class CommandListener implements DatabaseEventListener {
         }
     }
 
-    /** LAZY_QUERY_EXECUTION applies only to queries. The engine decides for all other statements. */
+    /**
+     * LAZY_QUERY_EXECUTION applies only to queries, and not to those of the past, whose rows end with their statement. The engine decides
+     * for all other statements.
+     */
     private static void chooseStreams(SessionLocal session, RunningCommand running) {
         boolean isLazy = session.isLazyQueryExecution();
         Prepared statement = running.statement();
-        if (isLazy && statement instanceof Query query) {
+        if (isLazy && statement instanceof Query query && !CommandTree.any(query, StatementEffects::readsHistoryRows)) {
             QueryStreams.prepareOpenResult(query);
             return;
         }

@@ -24,6 +24,7 @@ import org.h2.command.Prepared;
 import org.h2.command.QueryScope;
 import org.h2.command.dml.ExecuteProcedure;
 import org.h2.command.dml.Explain;
+import org.h2.command.query.Select;
 import org.h2.command.query.SelectGroups;
 import org.h2.engine.Procedure;
 import org.h2.expression.Expression;
@@ -142,7 +143,7 @@ public final class CommandTree {
      *
      * @param owners tells whether the expressions of a part may be replaced
      */
-    static void replace(Object root, Predicate<Object> owners, UnaryOperator<Expression> replacement) {
+    public static void replace(Object root, Predicate<Object> owners, UnaryOperator<Expression> replacement) {
         visit(root, false, part -> {
             if (!(part instanceof ExpressionColumn) && hasParts(part, false) && owners.test(part)) {
                 replaceOwn(part, replacement);
@@ -182,8 +183,24 @@ public final class CommandTree {
         return found[0];
     }
 
+    /** Like {@link #any}, but without the queries around a subquery, to which it has a reference. */
+    public static boolean anyWithin(Select subquery, Predicate<Object> test) {
+        List<Object> around = new ArrayList<>();
+        for (Select each = subquery.getParentSelect(); each != null; each = each.getParentSelect()) {
+            around.add(each);
+        }
+        boolean[] found = {false};
+        visit(subquery, true, around, part -> found[0] = found[0] || test.test(part));
+        return found[0];
+    }
+
     private static void visit(Object root, boolean withDefinitions, Consumer<Object> visitor) {
+        visit(root, withDefinitions, List.of(), visitor);
+    }
+
+    private static void visit(Object root, boolean withDefinitions, List<Object> omitted, Consumer<Object> visitor) {
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        seen.addAll(omitted);
         ArrayDeque<Object> open = new ArrayDeque<>();
         open.add(root);
         while (!open.isEmpty()) {

@@ -7,8 +7,9 @@ import org.h2.expression.BinaryOperation;
 import org.h2.expression.Expression;
 import org.h2.expression.aggregate.Aggregate;
 import org.h2.expression.condition.CompareLike;
+import org.h2.expression.condition.Comparison;
 import org.h2.expression.condition.ConditionAndOr;
-import org.h2.expression.function.table.TableFunction;
+import org.h2.expression.condition.ConditionInQuery;
 import org.h2.result.ResultInterface;
 import org.h2.schema.FunctionAlias;
 import org.h2.schema.Sequence;
@@ -66,8 +67,15 @@ public final class H2Expressions {
         }
     }
 
-    public static Expression argument(TableFunction call, int index) {
-        return ((Expression[]) H2Fields.TABLE_ARGUMENTS.get(call))[index];
+    /** Whether the condition is IN, NOT IN or = ANY, with a left side of its own. */
+    public static boolean testsEquality(ConditionInQuery in) {
+        return compareType(in) == Comparison.EQUAL
+                && !H2Fields.IN_COMPARES_ALL.isSet(in)
+                && !in.isWhenConditionOperand();
+    }
+
+    public static Expression leftOf(Expression inQuery) {
+        return (Expression) H2Fields.IN_LEFT.get(inQuery);
     }
 
     public static Sequence sequence(Expression sequenceValue) {

@@ -3,6 +3,8 @@ package org.flotilladb.engine.internal.h2;
 import java.util.List;
 import org.h2.command.query.Query;
 import org.h2.command.query.Select;
+import org.h2.expression.function.table.TableFunction;
+import org.h2.index.IndexCondition;
 import org.h2.index.IndexCursor;
 import org.h2.index.IndexSort;
 import org.h2.result.LocalResult;
@@ -10,6 +12,8 @@ import org.h2.result.ResultExternal;
 import org.h2.result.ResultInterface;
 import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
+import org.h2.table.FunctionTable;
+import org.h2.table.Table;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
 
@@ -59,6 +63,23 @@ public final class H2Queries {
 
     public static int resultColumnCount(Query query) {
         return (Integer) H2Fields.RESULT_COLUMNS.get(query);
+    }
+
+    public static TableFunction function(FunctionTable table) {
+        return (TableFunction) H2Fields.TABLE_FUNCTION.get(table);
+    }
+
+    /** Lets a plan scan another table, which has taken over the columns of the present one. */
+    public static void setTable(TableFilter filter, Table table) {
+        H2Fields.SEARCHED_TABLE.set(filter, table);
+        if (filter.getIndex() != null) {
+            filter.setIndex(table.getScanIndex(filter.getSession()), false);
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    public static List<IndexCondition> indexConditions(TableFilter filter) {
+        return (List<IndexCondition>) H2Fields.INDEX_CONDITIONS.get(filter);
     }
 
     public static IndexCursor cursor(TableFilter filter) {

@@ -21,8 +21,7 @@ public final class KeyLookups {
         if (filter == null || filter.getJoin() != null || filter.getNestedJoin() != null || filter.getIndex() == null) {
             return false;
         }
-        @SuppressWarnings("unchecked")
-        List<IndexCondition> conditions = (List<IndexCondition>) H2Fields.INDEX_CONDITIONS.get(filter);
+        List<IndexCondition> conditions = H2Queries.indexConditions(filter);
         if (!conditions.stream().allMatch(KeyLookups::isEquality)) {
             return false;
         }

@@ -41,10 +41,11 @@ public final class PlanState {
             keepNoRowOfViews(query);
         }
         running.plansLate = statement instanceof DefineCommand;
-        if (adapt(statement)) {
+        if (adapt(running)) {
             running.plansLate = true;
+            running.readsHistory |= CommandTree.any(statement, StatementEffects::readsHistoryRows);
             running.locksLate = running.locksRows();
-            running.alsoOnEnd(() -> adapt(statement));
+            running.alsoOnEnd(() -> adapt(running));
         } else if (!running.plansLate) {
             // H2 counts no rows for MIN, MAX and COUNT(*), or if it finds none. The count only paces its checks for a
             // cancellation.
@@ -53,7 +54,8 @@ public final class PlanState {
     }
 
     /** Returns whether a part is missing, because H2 plans recursions, FINAL TABLE and SET only when they run. */
-    private static boolean adapt(Prepared statement) {
+    private static boolean adapt(RunningCommand running) {
+        Prepared statement = running.statement();
         boolean[] isIncomplete = {false};
         boolean[] hasMatch = {false};
         CommandTree.visitPlan(statement, part -> {
@@ -61,6 +63,7 @@ public final class PlanState {
                 RestartingCursor.install(filter);
             }
             sortLockedRows(part);
+            running.readsHistory |= StatementEffects.readsHistoryRows(part);
             hasMatch[0] |= CancellableMatch.replaces(part);
             isIncomplete[0] |= (part instanceof RecursiveIndex recursion && recursion.getQuery() == null)
                     || (part instanceof Select select && select.getTopTableFilter() == null);

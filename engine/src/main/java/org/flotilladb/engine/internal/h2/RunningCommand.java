@@ -3,8 +3,10 @@ package org.flotilladb.engine.internal.h2;
 import java.lang.invoke.VarHandle;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -72,6 +74,12 @@ public final class RunningCommand {
 
     /** Whether H2 plans queries for it while it runs. */
     boolean plansLate;
+
+    /** Whether its plan may still have a function for the past that {@link CommandListener} has not passed on. */
+    boolean readsHistory;
+
+    /** Null before the first call of {@link #once}. */
+    private Map<Object, Kept> kept;
 
     /** Null before the first call of {@link #locksRows}. */
     private Boolean locksRows;
@@ -178,6 +186,30 @@ public final class RunningCommand {
             alsoOnEnd(() -> List.copyOf(cleanups).forEach(Runnable::run));
         }
         return cleanups;
+    }
+
+    /** Returns what the running statement of a session has computed for a key. Computes it at first, and closes it at its end. */
+    @SuppressWarnings("unchecked")
+    public static <T extends Kept> T once(SessionLocal session, Object key, Supplier<T> compute) {
+        RunningCommand running = of(session);
+        if (running == null) {
+            return compute.get();
+        }
+        if (running.kept == null) {
+            running.kept = new HashMap<>();
+            running.alsoOnEnd(() -> running.kept.values().forEach(Kept::close));
+        }
+        T known = (T) running.kept.get(key);
+        if (known == null) {
+            known = compute.get();
+            running.kept.put(key, known);
+        }
+        return known;
+    }
+
+    /** What a statement keeps until its end. */
+    public interface Kept {
+        void close();
     }
 
     /** Removes this statement from the stack, and all above it whose end H2 has not reported. */

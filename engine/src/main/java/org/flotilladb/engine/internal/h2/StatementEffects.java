@@ -58,7 +58,9 @@ public final class StatementEffects {
         if (part instanceof Table table) {
             return hasTrigger(table, Trigger.SELECT);
         }
-        return isJava(part) ? !alias(part).isDeterministic() : WITH_EFFECTS.contains(part.getClass());
+        return isJava(part)
+                ? !alias(part).isDeterministic() && !readsHistoryRows(part)
+                : WITH_EFFECTS.contains(part.getClass());
     }
 
     /** Returns whether the part is one of Flotilla's functions for the past. They only read, in transactions of their own. */
@@ -71,9 +73,15 @@ public final class StatementEffects {
                 && HISTORY_FUNCTIONS.contains(alias(part).getName().toUpperCase(Locale.ROOT));
     }
 
+    /** Returns whether the part is FLOTILLA_AS_OF or FLOTILLA_CHANGES. Their rows do not depend on what the statement does. */
+    public static boolean readsHistoryRows(Object part) {
+        return part instanceof JavaTableFunction && readsHistory(part);
+    }
+
     /** Returns whether the part is a function that may run statements. */
     public static boolean passesConnection(Object part) {
         return isJava(part)
+                && !readsHistoryRows(part)
                 && Arrays.stream(alias(part).getJavaMethods()).anyMatch(FunctionAlias.JavaMethod::hasConnectionParam);
     }
 

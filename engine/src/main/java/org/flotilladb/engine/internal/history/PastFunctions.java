@@ -4,17 +4,17 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.ZoneId;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.h2.CommandTree;
-import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.h2.H2Sessions;
-import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
@@ -24,18 +24,17 @@ import org.flotilladb.engine.internal.session.FlotillaSession;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.command.CommandInterface;
 import org.h2.engine.SessionLocal;
-import org.h2.expression.function.table.TableFunction;
 import org.h2.jdbc.JdbcResultSet;
 import org.h2.message.DbException;
 import org.h2.result.ResultInterface;
 import org.h2.table.Column;
-import org.h2.table.FunctionTable;
 import org.h2.util.JSR310Utils;
-import org.h2.value.Value;
 import org.jspecify.annotations.Nullable;
 
 /** The SQL functions that read the past. */
 public final class PastFunctions {
+    private static final long CANCEL_POLL_MS = 50;
+
     private PastFunctions() {}
 
     interface HistoryWork<T> {
@@ -139,59 +138,52 @@ public final class PastFunctions {
     }
 
     private static ResultInterface rows(SessionLocal session, FlotillaSession past, String query) throws SQLException {
-        ResultInterface source = past.execute(query, h2 -> {
-            PreparedStatement statement = h2.prepareStatement(query);
-            return ((JdbcResultSet) statement.executeQuery()).getResult();
-        });
+        ResultInterface source = run(session, past, query);
         try (source;
                 CollectedRows rows = new CollectedRows(session, columnsOf(source), (a, b) -> 0)) {
-            checkColumns(session, query, columnsOf(source));
             while (source.next()) {
                 session.checkCanceled();
-                rows.add(source.currentRow().clone());
+                // A row also has the expressions of ORDER BY.
+                rows.add(Arrays.copyOf(source.currentRow(), source.getVisibleColumnCount()));
             }
             return rows.finish();
         }
     }
 
+    private static ResultInterface run(SessionLocal session, FlotillaSession past, String query) throws SQLException {
+        AtomicBoolean isOver = new AtomicBoolean();
+        passCancellation(session, past, isOver);
+        try {
+            return past.execute(query, h2 -> {
+                PreparedStatement statement = h2.prepareStatement(query);
+                return ((JdbcResultSet) statement.executeQuery()).getResult();
+            });
+        } catch (SQLException e) {
+            // Otherwise the cancellation would remain for the next statement.
+            session.checkCanceled();
+            throw e;
+        } finally {
+            isOver.set(true);
+        }
+    }
+
+    /** Each kind of cancellation and timeout sets the deadline of H2's session, which tells no listener of it. */
+    private static void passCancellation(SessionLocal session, FlotillaSession past, AtomicBoolean isOver) {
+        CompletableFuture.delayedExecutor(CANCEL_POLL_MS, TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    if (!isOver.get()) {
+                        long deadlineNs = session.getCancel();
+                        if (deadlineNs != 0 && System.nanoTime() - deadlineNs >= 0) {
+                            past.cancel();
+                        }
+                        passCancellation(session, past, isOver);
+                    }
+                });
+    }
+
     private static List<Column> columnsOf(ResultInterface result) {
         return IntStream.range(0, result.getVisibleColumnCount())
                 .mapToObj(i -> new Column(result.getAlias(i), result.getColumnType(i)))
-                .toList();
-    }
-
-    /** H2 has fixed the columns when it prepared the statement, perhaps for another moment, and would read the rows by them. */
-    private static void checkColumns(SessionLocal session, String query, List<Column> found) throws SQLException {
-        RunningCommand running = RunningCommand.of(session);
-        List<List<String>> prepared = new ArrayList<>();
-        if (running != null) {
-            CommandTree.visit(running.statement(), part -> {
-                if (part instanceof FunctionTable table && isCallWith(table, session, query)) {
-                    prepared.add(describe(List.of(table.getColumns())));
-                }
-            });
-        }
-        if (!prepared.isEmpty() && !prepared.contains(describe(found))) {
-            throw SqlErrorConverter.invalid("At this moment the query has the columns " + describe(found)
-                    + ", but the statement was prepared for " + prepared.get(0)
-                    + ": write a time or a position as a literal, or name the columns.");
-        }
-    }
-
-    private static boolean isCallWith(FunctionTable table, SessionLocal session, String query) {
-        return CommandTree.any(
-                table,
-                part -> part instanceof TableFunction call
-                        && call.getName().equalsIgnoreCase("FLOTILLA_AS_OF")
-                        && query.equals(H2Expressions.argument(call, 1)
-                                .getValue(session)
-                                .getString()));
-    }
-
-    private static List<String> describe(List<Column> columns) {
-        return columns.stream()
-                .map(column -> column.getName() + " "
-                        + Value.getTypeName(column.getType().getValueType()))
                 .toList();
     }
 }

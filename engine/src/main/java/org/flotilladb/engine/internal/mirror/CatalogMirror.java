@@ -13,6 +13,7 @@ import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.InvalidViews;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.lob.MirrorLobs;
+import org.flotilladb.engine.internal.result.HistoryTable;
 import org.flotilladb.engine.internal.sequence.ColumnSequences;
 import org.flotilladb.engine.internal.sequence.SequenceBlock;
 import org.flotilladb.engine.internal.sequence.SequenceBlocks;
@@ -45,7 +46,8 @@ public final class CatalogMirror extends MirrorContext {
     private final String h2Name;
     private final GlobalTemporaryTables temporaries = new GlobalTemporaryTables(this);
     private final CommandListener commands = new CommandListener(
-            (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement));
+            (session, statement) -> sequences() == null ? null : sequences().nestedTurn(session, statement),
+            HistoryTable::install);
     private JdbcConnection keeper;
     private SessionLocal keeperSession;
     private SequenceBlocks sequences;

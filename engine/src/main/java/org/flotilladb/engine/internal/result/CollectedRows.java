@@ -3,7 +3,9 @@ package org.flotilladb.engine.internal.result;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import org.flotilladb.engine.internal.h2.H2Queries;
+import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.h2.engine.SessionLocal;
 import org.h2.expression.Expression;
 import org.h2.expression.ExpressionColumn;
@@ -20,7 +22,7 @@ public final class CollectedRows implements AutoCloseable {
     private final RowFormat format;
     private final Comparator<Value[]> order;
     private final List<Value[]> onHeap = new ArrayList<>();
-    private long heapBytes;
+    private long sizeBytes;
     private long count;
     private @Nullable RowSorter overflow;
 
@@ -36,35 +38,76 @@ public final class CollectedRows implements AutoCloseable {
 
     public void add(Value[] row) {
         count++;
+        sizeBytes += RowFormat.sizeBytes(row);
         if (overflow != null) {
             overflow.add(row);
             return;
         }
         onHeap.add(row);
-        heapBytes += RowFormat.sizeBytes(row);
-        if (HeapShare.of(session).isExceeded(count, heapBytes)) {
+        if (HeapShare.of(session).isExceeded(count, sizeBytes)) {
             overflow = new RowSorter(session, format, order, null, Long.MAX_VALUE);
             onHeap.forEach(overflow::add);
             onHeap.clear();
         }
     }
 
-    public ResultInterface finish() {
-        LocalResult result = new LocalResult(session, columns, columns.length, columns.length);
+    boolean areOnHeap() {
+        return overflow == null;
+    }
+
+    /** What all rows would need on the heap. */
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    RowFormat format() {
+        return format;
+    }
+
+    void drainTo(Consumer<Value[]> receiver) {
         if (overflow == null) {
             onHeap.sort(order);
-            onHeap.forEach(result::addRow);
+            onHeap.forEach(receiver);
+            return;
+        }
+        overflow.drainTo(row -> {
+            receiver.accept(row);
+            return true;
+        });
+    }
+
+    public ResultInterface finish() {
+        if (overflow == null) {
+            Result result = new Result(session, columns, onHeap);
+            drainTo(result::addRow);
             result.done();
             return result;
         }
         ResultFile file = new ResultFile(format);
         ResultFile.Run sorted = file.new Run();
-        overflow.drainTo(row -> {
-            sorted.add(row);
-            return true;
-        });
-        H2Queries.setRows(result, new ResultBuilder.StoredRows(file, sorted.end()), count);
-        return result;
+        try {
+            drainTo(sorted::add);
+            Result result = new Result(session, columns, sorted.end());
+            H2Queries.setRows(result, new ResultBuilder.StoredRows(file, sorted), count);
+            return result;
+        } catch (RuntimeException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    /** A result that several cursors can read at once. */
+    static final class Result extends LocalResult implements RunningCommand.Kept {
+        private final Iterable<Value[]> rows;
+
+        private Result(SessionLocal session, Expression[] columns, Iterable<Value[]> rows) {
+            super(session, columns, columns.length, columns.length);
+            this.rows = rows;
+        }
+
+        Iterable<Value[]> rows() {
+            return rows;
+        }
     }
 
     /** Removes the files, except that of the result. */

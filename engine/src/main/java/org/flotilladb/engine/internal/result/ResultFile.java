@@ -120,10 +120,18 @@ final class ResultFile implements AutoCloseable {
             return bytes;
         }
 
+        int blockCount() {
+            return blocks.size();
+        }
+
         @Override
         public Iterator<Value[]> iterator() {
+            return iterator(0);
+        }
+
+        Iterator<Value[]> iterator(int firstBlock) {
             return new Iterator<>() {
-                private int nextBlock;
+                private int nextBlock = firstBlock;
                 private RowReader in = new RowReader(new byte[0]);
                 private int end;
 

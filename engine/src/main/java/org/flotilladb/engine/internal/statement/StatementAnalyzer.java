@@ -228,7 +228,9 @@ public final class StatementAnalyzer {
         if (statement instanceof CreateTable) {
             traits.add(Trait.CREATES_TABLE);
             set(Trait.USES_DEFAULT_ENGINE, H2Statements.tableData(statement).tableEngine == null);
-            readsRows = H2Statements.tableQuery(statement) != null;
+            // A job would read the past again and later, when an age names another moment, or the moment has left the
+            // history.
+            readsRows = H2Statements.tableQuery(statement) != null && !traits.contains(Trait.READS_HISTORY);
         }
         set(Trait.ADDS_COLUMN_IF_MISSING, statement instanceof AlterTableAlterColumn && kind == DdlKind.CONDITIONAL);
         set(
