@@ -32,6 +32,13 @@ public interface KvStore extends KvReader, AutoCloseable {
         return false;
     }
 
+    /** Names that differ each time any release opens the files. They are empty for a store without files, and null if unknown. */
+    record Opening(String previous, String current) {}
+
+    default Opening opening() {
+        return new Opening("", "");
+    }
+
     /** Frees what the store has kept for further reads. The writing thread calls it several times a second. */
     default void tick() {}
 

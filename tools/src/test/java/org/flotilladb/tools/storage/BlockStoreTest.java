@@ -357,6 +357,30 @@ class BlockStoreTest {
         assertEquals(1, scan(0, 5000, false, 1));
     }
 
+    @Test
+    void runsOutlastARestartButNotAReleaseThatIgnoresThem(@TempDir Path directory) {
+        for (int opening = 1; opening <= 5; opening++) {
+            try (KvStore files = new RocksKvStore(directory.resolve("data"), DataMemory.ofCache(1 << 20))) {
+                data = counted(KvStore.class, files, false);
+                if (opening == 4) {
+                    KvStore.KvBatch batch = data.batch();
+                    batch.put(Family.WRITE, MvccKeys.write(key(100), ++lastTs), WriteRecord.put(1, VALUE));
+                    data.write(batch);
+                    continue;
+                }
+                restart(new BlockMemory(1 << 20));
+                if (opening == 1) {
+                    write(0, 5000, WriteRecord.delete(1));
+                }
+                accesses = 0;
+                assertEquals(opening == 5 ? 1 : 0, scan(0, 5000, false, 1));
+                assertEquals(opening == 1 || opening == 5, accesses >= 5000, accesses + " accesses");
+                store.tick();
+                store.close();
+            }
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void deletedRowsArePassedOnlyOnce(boolean inMemory) {

@@ -1,6 +1,8 @@
 package org.flotilladb.region.storage.rocksdb;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,6 +65,7 @@ public final class RocksKvStore implements KvStore {
     private final Path files;
 
     private final RocksDB db;
+    private final Opening opening;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
     private final WriteOptions unsynced = new WriteOptions();
     private final ReadOptions plain = verifying();
@@ -145,6 +148,7 @@ public final class RocksKvStore implements KvStore {
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
         }
         List<ColumnFamilyHandle> opened = new ArrayList<>();
+        String previous = manifestName();
         try {
             db = RocksDB.open(options, where, descriptors, opened);
         } catch (RocksDBException e) {
@@ -152,6 +156,7 @@ public final class RocksKvStore implements KvStore {
             throw RocksErrors.of("open", where, e);
         }
         opened.get(0).close();
+        opening = new Opening(previous, manifestName());
         snapshots = new SharedSnapshots(db, RocksKvStore::verifying);
         for (int i = 0; i < FAMILIES.length; i++) {
             handles[i] = opened.get(i + 1);
@@ -165,6 +170,20 @@ public final class RocksKvStore implements KvStore {
                         () -> files == null ? Long.MAX_VALUE : files.toFile().getUsableSpace(),
                         () -> !compacts || damaged.get(),
                         e -> refused("compact", e)));
+    }
+
+    /** RocksDB begins a new manifest when it opens a database. Returns null if there is none. */
+    private String manifestName() {
+        try {
+            return files == null ? "" : Files.readString(files.resolve("CURRENT"), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    @Override
+    public Opening opening() {
+        return opening;
     }
 
     /**

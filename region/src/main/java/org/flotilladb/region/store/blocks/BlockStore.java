@@ -166,7 +166,10 @@ public final class BlockStore implements KvStore {
         stored.tick();
         cache.tick();
         filters.tick();
-        changeRuns(batch -> cache.takeUnrecorded().forEach(block -> deletedRuns.record(block, batch)));
+        changeRuns(batch -> {
+            cache.takeUnrecorded().forEach(block -> deletedRuns.record(block, batch));
+            deletedRuns.confirm(batch);
+        });
     }
 
     private void changeRuns(Consumer<KvBatch> change) {

@@ -9,8 +9,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
+import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.store.mvcc.KeySpan;
@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class DeletedRuns {
     private static final byte[] PREFIX = "b/".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] PREFIX_END = "b0".getBytes(StandardCharsets.US_ASCII);
+
+    /** Names the opening of the data store that has kept the records true. Commit eea2778a writes rows without regard to them. */
+    private static final byte[] KEEPER = "b-keeper".getBytes(StandardCharsets.US_ASCII);
 
     private static final int MAX_RUNS = 4096;
 
@@ -53,10 +56,19 @@ final class DeletedRuns {
     /** Whether the data store may have records that {@link #runs} lacks. */
     private boolean isUncertain;
 
-    DeletedRuns(KvReader stored, BlockSettings settings) {
+    /** The name of this opening, until it is stored. */
+    private @Nullable String unstoredKeeper;
+
+    DeletedRuns(KvStore stored, BlockSettings settings) {
         this.minKeys = settings.longRunKeys();
+        KvStore.Opening opening = stored.opening();
+        byte[] keeper = stored.get(Family.META, KEEPER);
+        boolean areTrue = (keeper == null ? "" : new String(keeper, StandardCharsets.UTF_8)).equals(opening.previous());
+        this.unstoredKeeper = "".equals(opening.current()) ? null : opening.current();
         try (KvCursor records = stored.cursor(Family.META, PREFIX, PREFIX_END)) {
-            for (boolean more = records.seek(PREFIX); more; more = records.next()) {
+            boolean exist = records.seek(PREFIX);
+            isUncertain = exist && !areTrue;
+            for (boolean more = exist && areTrue; more; more = records.next()) {
                 Run run = decode(records.key(), records.value());
                 runs.put(MvccKeys.prefix(run.span.start()), run);
             }
@@ -128,6 +140,14 @@ final class DeletedRuns {
         add(new Run(new KeySpan(start, block.span.end()), lastTs, keys), batch);
         while (runs.size() > MAX_RUNS) {
             remove(Collections.min(runs.values(), Comparator.comparingLong(Run::lastTs)), batch);
+        }
+    }
+
+    /** Says that the records are those of this opening. Otherwise the next one drops them. */
+    void confirm(KvBatch batch) {
+        if (unstoredKeeper != null && !runs.isEmpty()) {
+            batch.put(Family.META, KEEPER, unstoredKeeper.getBytes(StandardCharsets.UTF_8));
+            unstoredKeeper = null;
         }
     }
 
