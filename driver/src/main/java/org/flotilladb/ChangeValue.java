@@ -3,11 +3,23 @@ package org.flotilladb;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Array;
 import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.sql.Time;
+import java.time.LocalDate;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.h2.value.Value;
+import org.h2.value.ValueBigint;
+import org.h2.value.ValueBoolean;
+import org.h2.value.ValueNumeric;
+import org.h2.value.ValueTimestamp;
 import org.h2.value.ValueToObjectConverter;
 import org.h2.value.ValueVarchar;
 
@@ -16,6 +28,14 @@ import org.h2.value.ValueVarchar;
  * one trusts that its text is JSON. Immutable.
  */
 record ChangeValue(String json) {
+    private static final Set<Class<?>> INTEGERS =
+            Set.of(Long.class, Integer.class, Short.class, Byte.class, Boolean.class);
+    private static final Set<Class<?>> PARTS_OF_TIMESTAMPS =
+            Set.of(LocalDate.class, LocalTime.class, java.sql.Date.class, Time.class);
+
+    /** A million bytes and more. Within a string, the quotes would be escaped. */
+    private static final Pattern OMITTED = Pattern.compile("\\{\"omittedBytes\":\\d{7,}}");
+
     ChangeValue {
         json = json.strip();
     }
@@ -70,7 +90,7 @@ record ChangeValue(String json) {
         return text.toString();
     }
 
-    /** Converts as JDBC's getObject does. Throws a RuntimeException if the value does not fit the type. */
+    /** Converts as JDBC's getObject does, but rounds no number to an integer. Throws a RuntimeException if the value does not fit the type. */
     Object as(Class<?> type) {
         String text = text();
         if (text == null || type == String.class) {
@@ -93,7 +113,27 @@ record ChangeValue(String json) {
                     .orElseThrow();
         }
         Class<?> boxed = MethodType.methodType(type).wrap().returnType();
-        return ValueToObjectConverter.valueToObject(boxed, ValueVarchar.get(text), null);
+        return ValueToObjectConverter.valueToObject(boxed, source(text, boxed), null);
+    }
+
+    /** H2 reads a text only in the form of the type. A column of Oracle's NUMBER has 1E+1 for 10, and its DATE has a time. */
+    private Value source(String text, Class<?> type) {
+        if (INTEGERS.contains(type) && defaultType() == BigDecimal.class) {
+            return ValueBigint.get(new BigDecimal(text).longValueExact());
+        }
+        if (type == BigInteger.class) {
+            return ValueNumeric.get(new BigDecimal(text).toBigIntegerExact());
+        }
+        if (PARTS_OF_TIMESTAMPS.contains(type) && text.contains("T")) {
+            return ValueTimestamp.parse(text, null);
+        }
+        return defaultType() == Boolean.class ? ValueBoolean.get(text.equals("true")) : ValueVarchar.get(text);
+    }
+
+    /** Whether this value, or an element of it, stands for a large object. */
+    boolean isOmitted() {
+        Matcher omitted = OMITTED.matcher(json);
+        return json.startsWith("[") ? omitted.find() : omitted.matches();
     }
 
     private Class<?> defaultType() {

@@ -333,9 +333,9 @@ public final class Changes {
             }
         }
 
-        /** Whether the change has only the length of a BLOB or CLOB, because that exceeds 1 MB. A query can read its present value. */
+        /** Whether the change has only the length of a BLOB or CLOB, because that exceeds 1 MB. Its text is then a JSON object with that length. */
         public boolean isOmitted(String column) {
-            return value(column).json().startsWith("{\"omittedBytes\":");
+            return value(column).isOmitted();
         }
 
         /** A value as JSON. For a column of that type, it tells the string {@code "1"} from the number. */

@@ -485,7 +485,7 @@ class ChangesTest {
 
         Changes.Row row = heard.batches.take().changes().get(1).after();
         assertTrue(row.get("text", String.class).equals("\1".repeat(6_000_000)));
-        assertTrue(row.isOmitted("b"));
+        assertEquals(List.of(false, true), List.of(row.isOmitted("text"), row.isOmitted("b")));
         assertTrue(assertThrows(IllegalArgumentException.class, () -> row.get("b", byte[].class))
                 .getMessage()
                 .contains("isOmitted"));
