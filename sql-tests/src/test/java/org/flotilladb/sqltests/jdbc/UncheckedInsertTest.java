@@ -23,6 +23,22 @@ public class UncheckedInsertTest {
     }
 
     @Test
+    void rowThatFailsInALaterIndexLeavesNoLockOnItsKey() throws SQLException {
+        String url = "jdbc:flotilla:mem:undone;LOCK_TIMEOUT=1";
+        try (Connection connection = DriverManager.getConnection(url);
+                Connection other = DriverManager.getConnection(url);
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE)");
+            connection.setAutoCommit(false);
+            statement.execute("INSERT INTO t VALUES (1, 3)");
+            SQLException e = assertThrows(SQLException.class, () -> statement.execute("INSERT INTO t VALUES (3, 3)"));
+            assertEquals("23505", e.getSQLState());
+
+            assertEquals(1, other.createStatement().executeUpdate("INSERT INTO t VALUES (3, 9)"));
+        }
+    }
+
+    @Test
     void functionCannotDeleteDuplicateDuringInsert() throws SQLException {
         try (Connection connection = DriverManager.getConnection("jdbc:flotilla:mem:unchecked");
                 Statement statement = connection.createStatement()) {

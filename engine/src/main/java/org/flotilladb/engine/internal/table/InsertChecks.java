@@ -320,7 +320,8 @@ public final class InsertChecks {
         boolean areGenerated = true;
         for (Check check : checks) {
             if (check.key != null) {
-                (locksKeys ? newKeys : keys).add(check.key);
+                // The row that has failed its statement is already undone, so nothing would release its lock.
+                (locksKeys && transaction.buffers(check.key) ? newKeys : keys).add(check.key);
                 areGenerated &= check.index instanceof RowIndex rows
                         && rows.mainColumn() >= 0
                         && given.hasTaken(check.table.getColumns()[rows.mainColumn()], check.row.getKey());
