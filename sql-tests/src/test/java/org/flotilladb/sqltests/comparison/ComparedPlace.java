@@ -18,22 +18,23 @@ enum ComparedPlace {
     SESSION_AT_NODE,
     REPLICA;
 
-    /** @param database has no other use */
-    String url(Nodes nodes, String database) {
+    /** Each seed has its own database. */
+    String url(Nodes nodes, long seed) {
+        String database = "compared" + seed;
         return switch (this) {
             case MEMORY -> "jdbc:flotilla:mem:" + database;
             case FILE -> "jdbc:flotilla:file:" + nodes.folder.resolve(database);
             case CLIENT -> "jdbc:flotilla://" + nodes.addresses.get(0) + "/" + database + ";SQL_AT=CLIENT";
             case SESSION_AT_NODE -> "jdbc:flotilla://" + nodes.addresses.get(0) + "/" + database + ";SQL_AT=NODE";
-            case REPLICA ->
-                nodes.url(Math.floorMod(database.hashCode(), nodes.addresses.size())) + ";DATABASE=" + database;
+            // Successive runs take different nodes, so at most one of two leads the Placement Driver.
+            case REPLICA -> nodes.url(Math.floorMod(seed, nodes.addresses.size())) + ";DATABASE=" + database;
         };
     }
 
-    String urlOfNeighbor(Nodes nodes, String database) {
+    String urlOfNeighbor(Nodes nodes, long seed) {
         return this == MEMORY || this == FILE
-                ? url(nodes, database)
-                : CLIENT.url(nodes, database).replace("127.0.0.1", "localhost");
+                ? url(nodes, seed)
+                : CLIENT.url(nodes, seed).replace("127.0.0.1", "localhost");
     }
 
     /** Three nodes in this process. */

@@ -97,11 +97,10 @@ final class ComparedRun implements AutoCloseable {
     private boolean records;
 
     ComparedRun(long seed, ComparedPlace place, Nodes nodes, Totals totals) throws SQLException {
-        String database = "compared" + seed;
         this.random = new Random(seed * 0x9E3779B97F4A7C15L);
         this.place = place;
-        this.url = place.url(nodes, database);
-        this.urlOfNeighbor = place.urlOfNeighbor(nodes, database);
+        this.url = place.url(nodes, seed);
+        this.urlOfNeighbor = place.urlOfNeighbor(nodes, seed);
         this.totals = totals;
         this.user = random.nextBoolean() ? StatementGrammar.USER : "SA";
         boolean hasTemporary = user.equals("SA") && place != ComparedPlace.FILE && random.nextBoolean();
@@ -112,7 +111,7 @@ final class ComparedRun implements AutoCloseable {
         this.hasSnapshots = random.nextInt(8) == 0;
         this.neighborWrites = !hasSnapshots;
         this.isLazy = random.nextInt(8) == 0;
-        this.h2Admin = DriverManager.getConnection("jdbc:h2:mem:" + database + REFERENCE, "SA", "p");
+        this.h2Admin = DriverManager.getConnection("jdbc:h2:mem:compared" + seed + REFERENCE, "SA", "p");
     }
 
     void run(int rounds) throws Exception {
@@ -343,7 +342,7 @@ final class ComparedRun implements AutoCloseable {
     /** Only a node that does not lead locks such keys later, so the grammar alone would reach this too rarely. */
     private void insertGeneratedKeys() throws Exception {
         setAutoCommit(false);
-        for (int i = 1; i <= 80; i++) {
+        for (int i = 1; i <= 160; i++) {
             compare(new Generated(
                     "INSERT INTO log (id, a, b) VALUES (?, ?, 1 / ?)", Form.WRITE, i % 8 == 0 ? "log" : null));
             if (i % 8 == 0) {
