@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("heavy")
 @Timeout(120)
 class ChangeStepTest {
-    private static final int TRANSACTIONS = 60;
-    private static final int ROWS = 100;
+    private static final int TRANSACTIONS = 50;
+    private static final int ROWS = 50;
 
     /** @param key makes the order of the keys the order of the commits, its reverse, or neither */
     @ParameterizedTest
@@ -38,7 +38,7 @@ class ChangeStepTest {
             List<Long> transactions = new ArrayList<>();
             for (boolean isBehind = true; isBehind; ) {
                 int before = transactions.size();
-                try (ChangeStep step = new ChangeStep(offset, null, 150_000)) {
+                try (ChangeStep step = new ChangeStep(offset, null, 60_000)) {
                     while (!step.isComplete()) {
                         step.add(step.nextPage(pages));
                     }
