@@ -718,8 +718,10 @@ class BlockStoreTest {
     }
 
     private int scan(int from, int to, boolean reverse, int pageRows) {
-        return read(store.rows(), new KeySpan(key(from), key(to)), reverse, pageRows, Integer.MAX_VALUE)
-                .size();
+        try (RowSnapshot rows = store.rows()) {
+            return read(rows, new KeySpan(key(from), key(to)), reverse, pageRows, Integer.MAX_VALUE)
+                    .size();
+        }
     }
 
     private static byte[] poll(RowSnapshot rows, boolean reverse) {
