@@ -44,12 +44,14 @@ enum ComparedPlace {
                 Stream.generate(ReservedPorts::address).limit(3).toList();
         private final List<Connection> connections;
 
-        Nodes(Path folder) {
+        Nodes(Path folder) throws SQLException {
             this.folder = folder;
             List<CompletableFuture<Connection>> starting = Stream.of(0, 1, 2)
                     .map(node -> CompletableFuture.supplyAsync(() -> start(node), task -> new Thread(task).start()))
                     .toList();
             connections = starting.stream().map(CompletableFuture::join).toList();
+            // The leaders would follow the writes of a replica, which then skips the shortcuts of a follower.
+            ComparedRun.execute(connections.get(0), "CALL FLOTILLA_SET_PLACEMENT('balance', FALSE)");
         }
 
         private Connection start(int node) {
