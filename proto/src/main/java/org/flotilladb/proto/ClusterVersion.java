@@ -76,8 +76,14 @@ public final class ClusterVersion {
     /** Requests for changes, and holds of the safe point. */
     public static final int HISTORY = 7;
 
+    /** Async commits of transactions with keys that they have only locked. */
+    public static final int ASYNC_LOCKS = 8;
+
+    /** Sizes of Regions that the Placement Driver chooses, and merges of Regions with learners. */
+    public static final int REGION_SIZES = 8;
+
     /** The highest version that this release knows. */
-    public static final int HIGHEST = 7;
+    public static final int HIGHEST = 8;
 
     private ClusterVersion() {}
 }
