@@ -185,6 +185,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         NewestReader forOthers = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, key -> {});
         SplitChecker.Work work = new SplitChecker.Work(data, background, loop::submit, this::unreadable);
         SafePointPropagator safePoints = new SafePointPropagator(
+                settings.splits(),
                 clock,
                 cluster,
                 regions,

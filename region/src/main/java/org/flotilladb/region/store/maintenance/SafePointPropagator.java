@@ -17,12 +17,12 @@ import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.cluster.PlacementConnection;
-import org.flotilladb.region.store.common.RegionData;
+import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 import org.flotilladb.region.store.host.ReplicaRegistry;
-import org.flotilladb.region.store.mvcc.VersionCollector;
 import org.flotilladb.region.store.mvcc.VersionCollector.Old;
+import org.flotilladb.region.store.replica.GarbageSpans.Sweep;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.flotilladb.region.store.replica.SafePointProgress;
 
@@ -38,7 +38,7 @@ import org.flotilladb.region.store.replica.SafePointProgress;
  * <li>MVCC garbage collection removes obsolete versions, with ordinary log entries, so that all replicas stay equal.
  * </ol>
  *
- * <p>Only one Region at a time is scanned, in small steps on the scheduler's threads. The loop does everything else.
+ * <p>Only one span of one Region at a time is scanned, in small steps on the scheduler's threads. The loop does everything else.
  */
 public final class SafePointPropagator {
     private static final long MS = 1_000_000L;
@@ -46,6 +46,7 @@ public final class SafePointPropagator {
     /** The maximum number of Regions in one report to the Placement Driver. The others follow in the next one. */
     private static final int MAX_REPORTED = 1000;
 
+    private static final int SPANS_OF_SMALL_REGION = 4;
     private static final int MAX_WAITING = 1024;
     /**
      * Pauses between two steps of a scan, after a step that removed versions and after one that did not, to leave disk
@@ -68,6 +69,7 @@ public final class SafePointPropagator {
     private final RangeDeleter drops;
     private final FailPoints failPoints;
     private final StoreCounters counters;
+    private final long spanBytes;
     /** Regions without old locks that the Placement Driver has not confirmed yet. */
     private final TreeMap<Long, RegionPeer> unreported = new TreeMap<>();
 
@@ -92,6 +94,7 @@ public final class SafePointPropagator {
     private volatile boolean isStopped;
 
     public SafePointPropagator(
+            SplitSettings splits,
             Clock clock,
             PlacementConnection cluster,
             ReplicaRegistry regions,
@@ -100,6 +103,7 @@ public final class SafePointPropagator {
             RangeDeleter drops,
             StoreCounters counters,
             FailPoints failPoints) {
+        spanBytes = splits.handyBytes() / SPANS_OF_SMALL_REGION;
         this.clock = clock;
         this.cluster = cluster;
         this.work = work;
@@ -198,7 +202,7 @@ public final class SafePointPropagator {
 
     private boolean isCollected(RegionPeer peer) {
         return sweepsAt == 0
-                || (peer.safePoint().progress.isSwept(peer.region(), sweepsAt)
+                || (peer.safePoint().garbage.isSwept(peer.region(), sweepsAt)
                         && peer.droppedRanges().firstDropAfter(0) > sweepsAt);
     }
 
@@ -215,9 +219,9 @@ public final class SafePointPropagator {
         if (mayPropose(peer)) {
             drops.look(peer, nowNs);
             wanted = Math.min(wanted, peer.droppedRanges().firstDropAfter(safePoint));
-            wanted = Math.min(wanted, progress.wantedAfter(safePoint, peer.load()));
+            wanted = Math.min(wanted, peer.safePoint().garbage.wantedAfter(safePoint, peer.load()));
             if (peer.droppedRanges().takeOverflow()) {
-                progress.forget();
+                peer.safePoint().garbage.forget();
             }
         }
         if (safePoint == 0 || progress.rests(nowNs) || !mayPropose(peer)) {
@@ -233,13 +237,12 @@ public final class SafePointPropagator {
         } else if (closed < safePoint && !progress.isResolved(region, safePoint)) {
             StaleLockResolver.Walk walk = new StaleLockResolver.Walk(work.data(), region, safePoint);
             begin(peer, true, () -> readLocks(peer, region, safePoint, walk));
-        } else if (progress.wantsSweep(region, peer.load(), nowNs)
-                || (sweepsAt > 0 && region.getClosedSafePoint() >= sweepsAt && !progress.isSwept(region, sweepsAt))) {
-            progress.sweepBegins(peer.load());
-            counters.count(StoreCounter.VERSION_SCANS);
-            VersionCollector walk = new VersionCollector(
-                    work.data(), RegionData.lower(region), RegionData.upper(region), region.getClosedSafePoint());
-            begin(peer, false, () -> sweep(peer, region, walk));
+        } else {
+            Sweep next = peer.safePoint().garbage.next(work.data(), region, peer.load(), sweepsAt, spanBytes, nowNs);
+            if (next != null) {
+                counters.count(StoreCounter.VERSION_SCANS);
+                begin(peer, false, () -> sweep(peer, region, next));
+            }
         }
     }
 
@@ -341,8 +344,8 @@ public final class SafePointPropagator {
 
     // ---- garbage collection ----------------------------------------------------------------------------------------
 
-    private void sweep(RegionPeer peer, Region region, VersionCollector walk) {
-        read(peer, region, walk::step, (Old old) -> {
+    private void sweep(RegionPeer peer, Region region, Sweep walk) {
+        read(peer, region, walk.collector()::step, (Old old) -> {
             boolean same = peer.region().getEpoch().getRangeVersion()
                     == region.getEpoch().getRangeVersion();
             old.dropped().forEach(peer.droppedRanges()::add);
@@ -367,10 +370,10 @@ public final class SafePointPropagator {
         });
     }
 
-    private void continueSweep(RegionPeer peer, Region region, VersionCollector walk, long pauseNs) {
+    private void continueSweep(RegionPeer peer, Region region, Sweep walk, long pauseNs) {
         advancedNs = clock.nanoTime();
-        if (walk.isOver()) {
-            peer.safePoint().progress.swept(region, walk, clock.nanoTime());
+        if (walk.collector().isOver()) {
+            walk.complete(clock.nanoTime());
             ended(peer, 0);
         } else {
             work.scheduler().schedule(pauseNs, () -> sweep(peer, region, walk));

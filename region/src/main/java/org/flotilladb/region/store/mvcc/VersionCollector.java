@@ -3,6 +3,7 @@ package org.flotilladb.region.store.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
@@ -30,9 +31,11 @@ public final class VersionCollector {
 
     private final KvReader data;
     private final byte[] lower;
-    private final byte[] upper;
     private final long safePoint;
+    private final long maxKeptBytes;
 
+    private byte[] upper;
+    private boolean endsEarly;
     private byte[] versionsFrom;
     private byte[] rollbacksFrom;
     /** The present key and the state of its search. */
@@ -44,6 +47,8 @@ public final class VersionCollector {
     private int kept;
     private boolean newestStays;
     private long left;
+    private long keptVersions;
+    private long keptBytes;
     private Deletions deletions = Deletions.NONE;
 
     private List<KeyWrite> found = new ArrayList<>();
@@ -68,13 +73,19 @@ public final class VersionCollector {
         Deletions plus(long commitTs) {
             return new Deletions(count + 1, Math.min(firstTs, commitTs), Math.max(lastTs, commitTs));
         }
+
+        public Deletions plus(Deletions other) {
+            return new Deletions(count + other.count, Math.min(firstTs, other.firstTs), Math.max(lastTs, other.lastTs));
+        }
     }
 
     /**
      * @param lower the inclusive lower bound, in the form of stored keys
      * @param upper the exclusive upper bound, or null
+     * @param maxKeptBytes the search ends early, before the next key, when it has passed versions of this size that stay
      */
-    public VersionCollector(KvReader data, byte[] lower, byte[] upper, long safePoint) {
+    public VersionCollector(KvReader data, byte[] lower, byte[] upper, long safePoint, long maxKeptBytes) {
+        this.maxKeptBytes = maxKeptBytes;
         this.data = data;
         this.lower = lower;
         this.upper = upper;
@@ -86,6 +97,19 @@ public final class VersionCollector {
     /** Whether the search has reached the end of the range. */
     public boolean isOver() {
         return versionsFrom == null && rollbacksFrom == null;
+    }
+
+    /** The lower bound of the rest if the search has ended early, otherwise null. */
+    public byte[] rest() {
+        return endsEarly ? upper : null;
+    }
+
+    public long keptVersions() {
+        return keptVersions;
+    }
+
+    public long keptBytes() {
+        return keptBytes;
     }
 
     /** The number of versions that a later safe point will make removable. */
@@ -120,6 +144,11 @@ public final class VersionCollector {
                     versionsFrom = cursor.key();
                     return;
                 }
+                if (keptBytes >= maxKeptBytes && (key == null || !MvccKeys.sameKey(key, prefixLength, cursor.key()))) {
+                    upper = Arrays.copyOf(cursor.key(), MvccKeys.prefixLength(cursor.key()));
+                    endsEarly = true;
+                    break;
+                }
                 byte[] value = cursor.value();
                 read += cursor.key().length + value.length;
                 DroppedRange range = DroppedRange.of(cursor.key(), value);
@@ -142,6 +171,7 @@ public final class VersionCollector {
             key = at;
             prefixLength = MvccKeys.prefixLength(at);
         }
+        int keptBefore = kept;
         if (MvccKeys.commitTs(at) > safePoint) {
             deletions = WriteRecord.isDelete(record) ? deletions.plus(MvccKeys.commitTs(at)) : deletions;
             newestStays = kept++ == 0 ? !WriteRecord.isDelete(record) && !WriteRecord.isLock(record) : newestStays;
@@ -155,6 +185,7 @@ public final class VersionCollector {
                 newestStays |= kept++ == 0;
             }
         }
+        keptBytes += kept > keptBefore ? at.length + record.length : 0;
     }
 
     /** All older versions of the key are removed before, so the deletion can be removed, too. */
@@ -162,6 +193,7 @@ public final class VersionCollector {
         if (deletion != null) {
             remove(deletion, null);
         }
+        keptVersions += kept;
         left += newestStays ? kept - 1 : kept;
         deletion = null;
         seen = false;

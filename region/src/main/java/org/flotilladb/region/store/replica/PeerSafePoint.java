@@ -34,6 +34,8 @@ public final class PeerSafePoint {
     /** The progress of MVCC garbage collection. */
     public final SafePointProgress progress = new SafePointProgress();
 
+    public final GarbageSpans garbage = new GarbageSpans();
+
     /** @param pruner null unless the Store removes versions before the safe point */
     PeerSafePoint(Supplier<Region> record, VersionPruner pruner, FailPoints failPoints) {
         this.pruner = pruner;

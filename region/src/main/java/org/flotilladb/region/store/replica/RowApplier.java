@@ -22,6 +22,7 @@ import org.flotilladb.region.store.txn.RegionTransactions;
 final class RowApplier {
     private final RegionLoad load;
     private final RegionTransactions txn;
+    private final GarbageSpans garbage;
     private final DroppedRangeIndex droppedRanges;
     private final VersionPruner pruner;
     private final StoreResources store;
@@ -31,11 +32,13 @@ final class RowApplier {
     RowApplier(
             RegionLoad load,
             RegionTransactions txn,
+            GarbageSpans garbage,
             DroppedRangeIndex droppedRanges,
             VersionPruner pruner,
             StoreResources store) {
         this.load = load;
         this.txn = txn;
+        this.garbage = garbage;
         this.droppedRanges = droppedRanges;
         this.pruner = pruner;
         this.store = store;
@@ -67,11 +70,14 @@ final class RowApplier {
 
     /** Wraps the response to a proposal, because only the leader knows which of its writes make no version obsolete. */
     Consumer<RegionResponse> countingFirstVersions(MvccCommands.Writes writes, Consumer<RegionResponse> answer) {
-        int count = writes.firstVersions().cardinality();
-        return count == 0
+        return writes.firstVersions().isEmpty()
                 ? answer
                 : response -> {
-                    load.wroteFirstVersions(response.hasError() ? 0 : count);
+                    if (!response.hasError()) {
+                        writes.firstVersions().stream()
+                                .forEach(i ->
+                                        garbage.wasFirstVersion(writes.list().get(i)));
+                    }
                     answer.accept(response);
                 };
     }
@@ -92,6 +98,7 @@ final class RowApplier {
             if (store.failPoints().hit("write-lost-at-apply")) {
                 continue;
             }
+            garbage.wrote(write);
             droppedRanges.applied(write);
             Family family = MvccCommands.family(write.getFamily());
             byte[] key = write.getKey().toByteArray();

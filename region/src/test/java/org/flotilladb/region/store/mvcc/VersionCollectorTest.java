@@ -60,7 +60,7 @@ class VersionCollectorTest {
     }
 
     private long removeBelow(long safePoint) {
-        VersionCollector walk = new VersionCollector(store, new byte[0], null, safePoint);
+        VersionCollector walk = new VersionCollector(store, new byte[0], null, safePoint, Long.MAX_VALUE);
         while (!walk.isOver()) {
             Old old = walk.step();
             // Applies each removal separately: at no point may a read return a deleted value.
@@ -144,7 +144,7 @@ class VersionCollectorTest {
         assertArrayEquals(
                 key(4), MvccReader.get(store, key(2), 30, MvccReader.NO_BYPASS).value());
         List<DroppedRange> dropped = new ArrayList<>();
-        VersionCollector walk = new VersionCollector(store, new byte[0], null, 40);
+        VersionCollector walk = new VersionCollector(store, new byte[0], null, 40, Long.MAX_VALUE);
         while (!walk.isOver()) {
             Old old = walk.step();
             write(old.removals());
