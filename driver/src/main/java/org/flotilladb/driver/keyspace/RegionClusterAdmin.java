@@ -41,7 +41,7 @@ final class RegionClusterAdmin implements ClusterAdmin {
     private static final String STORE_STATE_PREFIX = "STORE_";
 
     /** Longer than the limit of a check, after which a Store ends it. */
-    private static final long CHECK_TIMEOUT_MS = 120_000;
+    private static final long CHECK_TIMEOUT_MS = 1_200_000;
     /** The transaction that asks for a compaction has itself begun a moment before it. */
     private static final long OWN_TRANSACTION_MS = 1000;
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.flotilladb.base.LocalFiles;
 import org.flotilladb.region.runtime.KvStore;
@@ -32,11 +33,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stages the rows of Raft snapshots in SST files until the database ingests them. Each collection is a directory next
- * to the database, with one file for each column family.
+ * to the database, with numbered files for each column family.
  */
 final class SstStaging {
     private static final Logger LOG = LoggerFactory.getLogger(SstStaging.class);
     private static final long BATCH_BYTES = 1 << 20;
+    /** Of the rows in a file. The writer keeps the index of a file in memory, and RocksDB reads and compacts it as a whole. */
+    private static final long FILE_BYTES = 64 << 20;
 
     private final Path directory;
     private final Env env;
@@ -46,8 +49,9 @@ final class SstStaging {
         this.env = env;
     }
 
-    private Path file(String name, Family family) {
-        return directory.resolve(name).resolve(family + ".sst");
+    /** The first file has no number, like the only one of earlier releases. */
+    private Path file(String name, Family family, int number) {
+        return directory.resolve(name).resolve(family + (number == 0 ? "" : "-" + number) + ".sst");
     }
 
     private static StorageException failed(String action, Path path, IOException e) {
@@ -91,37 +95,48 @@ final class SstStaging {
     }
 
     /**
-     * Ingests the file of one column family. RocksDB moves a hard link, so the file remains. During the ingestion,
+     * Ingests the files of one column family. RocksDB moves hard links, so the files remain. During the ingestion,
      * RocksDB reads its own files that overlap the range. If one of them is damaged, which can be the reason for the
      * snapshot, the rows are written like others instead.
      */
     void ingest(RocksDB db, ColumnFamilyHandle handle, String name, Family family) {
-        Path file = file(name, family);
-        if (!Files.isDirectory(file.getParent())) {
+        Path collection = directory.resolve(name);
+        if (!Files.isDirectory(collection)) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "The rows of an unfinished snapshot are missing: cannot find " + file.getParent() + ".");
+                    "The rows of an unfinished snapshot are missing: cannot find " + collection + ".");
         }
-        if (!Files.exists(file)) {
+        List<Path> files = IntStream.iterate(0, number -> number + 1)
+                .mapToObj(number -> file(name, family, number))
+                .takeWhile(Files::exists)
+                .toList();
+        if (files.isEmpty()) {
             return;
         }
-        Path moved = file.resolveSibling(family + ".moved");
         try (IngestExternalFileOptions options = new IngestExternalFileOptions().setMoveFiles(true)) {
-            Files.deleteIfExists(moved);
-            try {
-                Files.createLink(moved, file);
-            } catch (UnsupportedOperationException | IOException e) {
-                Files.copy(file, moved, StandardCopyOption.REPLACE_EXISTING);
+            List<String> links = new ArrayList<>();
+            for (Path file : files) {
+                links.add(link(file).toString());
             }
-            db.ingestExternalFile(handle, List.of(moved.toString()), options);
+            db.ingestExternalFile(handle, links, options);
         } catch (IOException e) {
-            throw failed("read", file, e);
+            throw failed("read", collection, e);
         } catch (RocksDBException e) {
             if (!RocksErrors.isCorruption(e)) {
-                throw RocksErrors.of("ingest", file.toString(), e);
+                throw RocksErrors.of("ingest", collection.toString(), e);
             }
-            LOG.warn("Writing {} row by row, because it cannot be ingested: {}", file, e.getMessage());
-            write(db, handle, file);
+            LOG.warn("Writing {} row by row, because it cannot be ingested: {}", collection, e.getMessage());
+            files.forEach(file -> write(db, handle, file));
+        }
+    }
+
+    private static Path link(Path file) throws IOException {
+        Path link = file.resolveSibling(file.getFileName() + ".moved");
+        Files.deleteIfExists(link);
+        try {
+            return Files.createLink(link, file);
+        } catch (UnsupportedOperationException | IOException e) {
+            return Files.copy(file, link, StandardCopyOption.REPLACE_EXISTING);
         }
     }
 
@@ -167,6 +182,8 @@ final class SstStaging {
         private final EnvOptions envOptions = new EnvOptions().setBytesPerSync(RocksKvStore.BYTES_PER_SYNC);
         private final Options options = new Options().setCompressionType(CompressionType.LZ4_COMPRESSION);
         private SstFileWriter writer;
+        private int fileNumber;
+        private long fileBytes;
 
         Collected(String name, Runnable ending) {
             this.name = name;
@@ -188,13 +205,23 @@ final class SstStaging {
                                 "the rows of " + family + " must be added without interruption by other families");
                     }
                     families.add(family);
-                    writer = new SstFileWriter(envOptions, options);
-                    writer.open(file(name, family).toString());
+                    open(0);
+                } else if (fileBytes >= FILE_BYTES) {
+                    end();
+                    open(fileNumber + 1);
                 }
                 writer.put(key, value);
+                fileBytes += key.length + value.length;
             } catch (RocksDBException e) {
-                throw RocksErrors.of("write", file(name, family).toString(), e);
+                throw RocksErrors.of("write", file(name, family, fileNumber).toString(), e);
             }
+        }
+
+        private void open(int number) throws RocksDBException {
+            fileNumber = number;
+            fileBytes = 0;
+            writer = new SstFileWriter(envOptions, options);
+            writer.open(file(name, current(), number).toString());
         }
 
         private void end() throws RocksDBException {
@@ -211,7 +238,7 @@ final class SstStaging {
             try {
                 end();
             } catch (RocksDBException e) {
-                throw RocksErrors.of("write", file(name, current()).toString(), e);
+                throw RocksErrors.of("write", file(name, current(), fileNumber).toString(), e);
             }
             sync(directory.resolve(name));
             sync(directory);

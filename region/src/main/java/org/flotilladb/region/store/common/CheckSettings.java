@@ -5,7 +5,7 @@ package org.flotilladb.region.store.common;
  *
  * @param everyNs interval between two checks that a Store starts by itself; 0 disables them
  * @param sweepNs minimum interval between two checks of the same Region that a Store starts by itself
- * @param timeoutNs after which a check ends without the replicas that have not responded
+ * @param timeoutNs after which a check ends without the replicas that have not responded; a large Region gets more
  * @param stepBytes approximate size of the rows that are read in one step
  * @param pauseNs pause between two steps
  */

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.flotilladb.proto.CheckRegionResponse;
 import org.flotilladb.proto.CheckVerdict;
 import org.flotilladb.proto.PeerChecksum;
@@ -40,6 +41,13 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
     private static final int MAX_REMEMBERED = 64;
 
     private static final int REPEAT_EVERY_TICKS = 10;
+    /** A busy Store still reads 5 MB a second. */
+    private static final long TIMEOUT_NS_PER_BYTE = 200;
+    /**
+     * A Store checks a Region only after it has led it for a second for each MB. Otherwise all replicas would read a large
+     * Region at each step of a rolling restart.
+     */
+    private static final long LED_NS_PER_BYTE = 1000;
 
     private final CheckSettings settings;
     private final Clock clock;
@@ -60,8 +68,8 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
         /** Null if the Store has no peer of the Region, or a quarantined one. */
         RegionPeer get(long regionId);
 
-        /** Of the leaders that existed at this time and have replicas to compare with, that with the next higher id, or null. */
-        RegionPeer nextToCheck(long aboveRegionId, long existedNs);
+        /** Of the leaders that are due and have replicas to compare with, that with the next higher id, or null. */
+        RegionPeer nextToCheck(long aboveRegionId, Predicate<RegionPeer> isDue);
 
         void touch(RegionPeer peer);
 
@@ -122,8 +130,9 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
         if (index == 0) {
             return null;
         }
-        ChecksumVerdict comparison = new ChecksumVerdict(
-                peer.region(), index, peer.group().node().term(), clock.nanoTime() + settings.timeoutNs());
+        long timeoutNs = settings.timeoutNs() + peer.load().size().bytes() * TIMEOUT_NS_PER_BYTE;
+        ChecksumVerdict comparison =
+                new ChecksumVerdict(peer.region(), index, peer.group().node().term(), clock.nanoTime() + timeoutNs);
         running.put(peer.region().getId(), comparison);
         replicas.touch(peer);
         return comparison;
@@ -323,10 +332,13 @@ public final class ReplicaChecks implements ReplicaChecksums.Listener {
             return;
         }
         nextNs = nowNs + settings.everyNs();
-        RegionPeer next = replicas.nextToCheck(sweptTo, sweepBeganNs);
+        Predicate<RegionPeer> isDue = peer -> peer.createdNs() - sweepBeganNs <= 0
+                && peer.load().isMeasured()
+                && nowNs - peer.servesSinceNs() >= peer.load().size().bytes() * LED_NS_PER_BYTE;
+        RegionPeer next = replicas.nextToCheck(sweptTo, isDue);
         if (next == null && nowNs - sweepBeganNs >= settings.sweepNs()) {
             sweepBeganNs = nowNs;
-            next = replicas.nextToCheck(0, nowNs);
+            next = replicas.nextToCheck(0, isDue);
         }
         if (next != null) {
             sweptTo = next.region().getId();

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.flotilladb.proto.ChangePeersRequest;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.Peer;
@@ -117,9 +118,9 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     }
 
     @Override
-    public RegionPeer nextToCheck(long aboveRegionId, long existedNs) {
+    public RegionPeer nextToCheck(long aboveRegionId, Predicate<RegionPeer> isDue) {
         for (RegionPeer peer : regions.after(aboveRegionId)) {
-            if (peer.serving() && peer.region().getPeersCount() > 1 && peer.createdNs() - existedNs <= 0) {
+            if (peer.serving() && peer.region().getPeersCount() > 1 && isDue.test(peer)) {
                 return peer;
             }
         }

@@ -134,6 +134,7 @@ public final class IncomingSnapshots {
             listener.failed(offer);
             return;
         }
+        LOG.info("Receiving a snapshot of Region {} from {}", offer.regionId(), offer.address());
         Incoming incoming = new Incoming(offer, listener);
         byRegion.put(offer.regionId(), incoming);
         firstStep.accept(incoming);

@@ -54,6 +54,13 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
             LockAuthority lockAuthority,
             VersionPruner pruner) {}
 
+    /** Applying an entry takes about as long as copying rows of this size. */
+    private static final long ROW_BYTES_PER_ENTRY = 512;
+    /** A peer that is down may never return, so the log that is kept for it is only a part of the Region's size. */
+    private static final int DOWN_PEER_PART = 4;
+
+    private static final long MAX_KEPT_LOG_BYTES = 512L << 20;
+
     private final StoreResources store;
     private final PeerHost host;
     private final ConsistencyChecker health;
@@ -94,7 +101,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
                 shared.lockAuthority,
                 this::handle);
         reads = new ReplicaReads(replica, txn, safePoint, shared.readStates, store);
-        RowApplier rows = new RowApplier(replica.load, txn, droppedRanges, shared.pruner, store);
+        RowApplier rows = new RowApplier(replica.load, txn, safePoint.garbage, droppedRanges, shared.pruner, store);
         proposals = new PendingProposals(replica, txn, rows, shared.disk, host, store);
         lockCopies = new LockCopies(txn, proposals, store);
         merges = new PeerMergeState(replica, proposals, reads, txn, lockCopies, shared.neighbors, health, host, store);
@@ -108,6 +115,11 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
 
     public long createdNs() {
         return createdNs;
+    }
+
+    /** When this peer last began to serve as the leader. */
+    public long servesSinceNs() {
+        return servingState.sinceNs();
     }
 
     /** Opens the Raft group. Called once, after the constructor. */
@@ -233,7 +245,7 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     public void installed(Region now) {
         replica.setRegion(safePoint.afterSnapshot(now));
         replica.changes.reset();
-        safePoint.progress.forget();
+        safePoint.garbage.forget();
         liveness().changed(now, store.clock().nanoTime());
         load().becomes(RegionLoad.Size.NONE, false);
         reads.publish();
@@ -396,14 +408,19 @@ public final class RegionPeer implements HostedPeer, RegionLeader {
     public void compact(LogLimit keep, MemberSettings members) {
         long nowNs = store.clock().nanoTime();
         // A peer that lacks more bytes than the Region has gets a Raft snapshot instead: that is shorter.
-        long maxBehindBytes = load().isMeasured() ? Math.max(load().size().bytes(), keep.bytes()) : Long.MAX_VALUE;
+        long sizeBytes = load().isMeasured() ? load().size().bytes() : Long.MAX_VALUE;
         // If this leader fails, a witness can send the log to the other peers, but no Raft snapshot.
         boolean hasWitness = witness.isInRegion();
-        long keptBytes = Math.max(maxBehindBytes, hasWitness ? WitnessRules.KEPT_LOG_BYTES : 0);
+        long keptBytes = Math.max(Math.max(sizeBytes, keep.bytes()), hasWitness ? WitnessRules.KEPT_LOG_BYTES : 0);
         LongPredicate inReach = id -> id == peerId()
                 || (hasWitness && witness.hasRows(id))
                 || liveness().unheardNs(id, nowNs) <= members.peerDownNs();
-        long index = group().compactIndex(keep, new LogLimit(members.logMaxEntriesBehind(), keptBytes), inReach);
+        // The snapshot of a large Region takes long, and the receiver needs all entries of that time.
+        long keptEntries = Math.max(members.logMaxEntriesBehind(), sizeBytes / ROW_BYTES_PER_ENTRY);
+        LogLimit ofSlowPeer = new LogLimit(keptEntries, Math.min(keptBytes, MAX_KEPT_LOG_BYTES));
+        LogLimit ofDownPeer = new LogLimit(keptEntries, Math.min(sizeBytes / DOWN_PEER_PART, MAX_KEPT_LOG_BYTES));
+        long index = Math.min(
+                group().compactIndex(keep, ofSlowPeer, inReach), group().compactIndex(keep, ofDownPeer, id -> true));
         if (index > 0 && serving() && !keepsLog()) {
             proposals.append(RegionEntry.newBuilder().setCompactIndex(index).build());
         }

@@ -27,6 +27,7 @@ final class ServingState {
     private long ledTerm;
 
     private boolean timestampRequested;
+    private long sinceNs;
 
     ServingState(
             ReplicaState replica,
@@ -45,6 +46,10 @@ final class ServingState {
         this.cluster = cluster;
         this.host = host;
         this.store = store;
+    }
+
+    long sinceNs() {
+        return sinceNs;
     }
 
     /** Whether this peer leads, but does not serve yet. */
@@ -93,6 +98,7 @@ final class ServingState {
         if (replica.node().isLeader() && replica.node().term() == term && replica.serveTerm != term) {
             txn.start(freshTs, term, replica.node().termOf(replica.node().termStartIndex() - 1));
             replica.serveTerm = term;
+            sinceNs = store.clock().nanoTime();
             reads.publish();
             host.report(replica.regionId());
         }

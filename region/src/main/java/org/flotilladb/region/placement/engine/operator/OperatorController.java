@@ -109,7 +109,9 @@ public final class OperatorController {
 
     /** Whether the leader of the Region may be moved for speed. */
     public boolean freeForTransfer(long regionId) {
-        return freeForBalance(regionId) && !pinnedUntilNs.containsKey(regionId);
+        return freeForBalance(regionId)
+                && !pinnedUntilNs.containsKey(regionId)
+                && !cluster.isBeingCopied(cluster.regions().get(regionId));
     }
 
     /** Records that an administrator has placed the Region. */
