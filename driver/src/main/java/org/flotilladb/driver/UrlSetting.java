@@ -41,7 +41,7 @@ public enum UrlSetting {
             Scope.EMBEDDED,
             Type.NUMBER,
             "0",
-            "Size in bytes at which a Region is split; 0: 1 GB. The first connection sets it"),
+            "Size in bytes at which a Region is split; 0: as the placement settings say. The first connection sets it"),
     DB_CLOSE_DELAY(
             Scope.OPEN,
             Type.NUMBER,

@@ -166,8 +166,9 @@ final class ServerCommand implements Callable<Integer> {
             names = "--region-split-bytes",
             paramLabel = "N",
             description =
-                    "Size in bytes at which a Region is split (default: ${DEFAULT-VALUE}). The same on each node.")
-    private long regionSplitBytes = SplitSettings.DEFAULT.maxBytes();
+                    "Size in bytes at which this node splits a Region, in place of the settings spread_region_bytes and"
+                            + " max_region_bytes of the cluster.")
+    private long regionSplitBytes;
 
     @Option(
             names = "--cache-bytes",
@@ -232,7 +233,7 @@ final class ServerCommand implements Callable<Integer> {
                     "--peers is for the first nodes of a new cluster, --join for later nodes: use only one of them");
         }
         labels.forEach(ServerCommand::checkLabel);
-        if (regionSplitBytes < EmbeddedNodeProvider.MIN_REGION_SPLIT_BYTES) {
+        if (regionSplitBytes != 0 && regionSplitBytes < EmbeddedNodeProvider.MIN_REGION_SPLIT_BYTES) {
             throw new UsageException("--region-split-bytes must be " + EmbeddedNodeProvider.MIN_REGION_SPLIT_BYTES
                     + " or more, it is " + regionSplitBytes);
         }

@@ -260,14 +260,9 @@ public final class RaftGroup {
         return found;
     }
 
-    /** On a leader: whether every member is replicating normally and has this entry. */
-    public boolean allHave(long index) {
-        for (PeerStatus peer : node.status().peers()) {
-            if (peer.state() != ReplicationProgress.State.REPLICATE || peer.match() < index) {
-                return false;
-            }
-        }
-        return true;
+    /** On a leader: whether the peer is replicating normally and has this entry. */
+    public boolean has(long peerId, long index) {
+        return isInStep(peerId, node.commitIndex() - index);
     }
 
     /** Whether the group is hibernated and needs no ticks. */

@@ -1,10 +1,11 @@
 package org.flotilladb.region.placement;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.flotilladb.proto.CancelOperatorResponse;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.ListRegionsRequest;
 import org.flotilladb.proto.ListRegionsResponse;
 import org.flotilladb.proto.ListStoresResponse;
@@ -25,6 +26,7 @@ import org.flotilladb.proto.StoreChange;
 import org.flotilladb.proto.StoreRecord;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.StoreStatus;
+import org.flotilladb.proto.Versions;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.engine.AdminOperators;
 import org.flotilladb.region.placement.engine.PlacementEngine;
@@ -158,15 +160,21 @@ final class AdminRequestHandler {
 
     private PlacementSettings settingsInEffect() {
         PlacementSettings all = PlacementPolicy.of(state.settings()).toSettings();
-        return state.clusterVersion() >= ClusterVersion.LASTING_LOCKS
-                ? all
-                : all.toBuilder().clearLockLeaseMs().build();
+        PlacementSettings.Builder known = all.toBuilder();
+        aboveClusterVersion(all).forEach(known::clearField);
+        return known.build();
+    }
+
+    private Stream<FieldDescriptor> aboveClusterVersion(PlacementSettings settings) {
+        return settings.getAllFields().keySet().stream()
+                .filter(field -> field.getOptions().getExtension(Versions.since) > state.clusterVersion());
     }
 
     private void set(PlacementSettings wanted, Consumer<PlacementResponse> response, Consumer<PlacementError> failed) {
-        String wrong = wanted.hasLockLeaseMs() && state.clusterVersion() < ClusterVersion.LASTING_LOCKS
-                ? "lock_lease_ms needs this release on all nodes: complete the upgrade first"
-                : PlacementPolicy.validate(wanted);
+        String wrong = aboveClusterVersion(wanted)
+                .map(field -> field.getName() + " needs this release on all nodes: complete the upgrade first")
+                .findFirst()
+                .orElseGet(() -> PlacementPolicy.validate(wanted));
         if (wrong != null) {
             failed.accept(PlacementErrors.refused(wrong));
             return;

@@ -54,6 +54,11 @@ public interface KvStore extends KvReader, AutoCloseable {
     /** The approximate size in bytes of {@code [start, end)} in the WRITE and DEFAULT families. */
     long approximateSizeBytes(byte[] start, byte[] end);
 
+    /** Like {@link #approximateSizeBytes}, but before any compression. */
+    default long approximateRowBytes(byte[] start, byte[] end) {
+        return approximateSizeBytes(start, end);
+    }
+
     default DataCompactor compactor() {
         return DataCompactor.NONE;
     }

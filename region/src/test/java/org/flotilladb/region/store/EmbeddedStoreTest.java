@@ -630,7 +630,7 @@ class EmbeddedStoreTest {
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
     void growingRegionSplitsAutomaticallyWithoutRowLoss(String kind) {
-        StoreSettings settings = EmbeddedStore.SETTINGS.withSplits(SplitSettings.EMBEDDED.withMaxBytes(64 << 10));
+        StoreSettings settings = EmbeddedStore.SETTINGS.withSplits(SplitSettings.DEFAULT.withMaxBytes(64 << 10));
         int rows = 3000;
         try (EmbeddedStore db = EmbeddedStore.open(kind, directory, settings)) {
             for (int i = 0; i < rows; i += 100) {

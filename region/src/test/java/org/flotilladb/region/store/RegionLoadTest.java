@@ -65,12 +65,13 @@ class RegionLoadTest {
     @Test
     void regionIsNotSplitAgainUntilGrownByHalf() {
         load.becomes(new Size(1000, 10), true);
-        assertFalse(load.rests());
-        load.restsUntilGrownBy(new Size(100, 1));
+        assertTrue(load.needsSplitAt(200));
+        load.cannotSplitAt(200);
         load.wrote(List.of(write(Family.FAMILY_WRITE, 0, 499, false)));
-        assertTrue(load.rests());
+        assertFalse(load.needsSplitAt(200));
+        assertTrue(load.needsSplitAt(100), "a lower limit needs another walk");
         load.wrote(List.of(write(Family.FAMILY_WRITE, 0, 2, false)));
-        assertFalse(load.rests());
+        assertTrue(load.needsSplitAt(200));
     }
 
     @Test

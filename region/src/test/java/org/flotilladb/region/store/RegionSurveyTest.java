@@ -14,7 +14,6 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
-import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.maintenance.SplitKeyFinder;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.replica.RegionLoad;
@@ -32,7 +31,7 @@ class RegionSurveyTest {
     @Test
     void surveySplitsIntoPiecesOfHalfTheLimit() {
         write(0, 9000, 1);
-        SplitKeyFinder.Found found = survey(region(1000, 5000), 1000 * ROW_BYTES, 1_000_000);
+        SplitKeyFinder.Found found = survey(region(1000, 5000), 1000 * ROW_BYTES);
         assertTrue(found.complete());
         assertEquals(new Size(4000L * ROW_BYTES, 4000), found.total());
         assertEquals(7, found.borders().size());
@@ -41,7 +40,17 @@ class RegionSurveyTest {
                     ByteString.copyFrom(key(1500 + 500 * i)), found.borders().get(i));
             assertEquals(500, found.pieces().get(i).keys());
         }
-        assertEquals(8, survey(region(0, 9000), 1L << 40, 2000).borders().size(), "by keys: 9000 in pieces of 1000");
+    }
+
+    @Test
+    void surveySplitsBetweenTablesInsteadOfInTheMiddle() {
+        write(0, 680, 1);
+        write(30_000, 30_330, 1);
+        write(70_000, 70_700, 1);
+
+        assertEquals(
+                List.of(ByteString.copyFrom(key(30_000)), ByteString.copyFrom(key(70_000))),
+                survey(region(0, 99_999), 1000 * ROW_BYTES).borders());
     }
 
     @Test
@@ -55,7 +64,7 @@ class RegionSurveyTest {
 
         assertEquals(
                 List.of(ByteString.copyFrom(key(500)), ByteString.copyFrom(key(1000)), ByteString.copyFrom(key(1500))),
-                survey(region(0, 2000), 1L << 40, 1000).borders());
+                survey(region(0, 2000), 1000 * ROW_BYTES).borders());
     }
 
     @Test
@@ -90,8 +99,8 @@ class RegionSurveyTest {
                 .build();
     }
 
-    private SplitKeyFinder.Found survey(Region region, long maxBytes, long maxKeys) {
-        SplitKeyFinder survey = new SplitKeyFinder(data, region, new SplitSettings(maxBytes, maxKeys, 1000));
+    private SplitKeyFinder.Found survey(Region region, long maxBytes) {
+        SplitKeyFinder survey = new SplitKeyFinder(data, region, maxBytes);
         int steps = 1;
         while (survey.step()) {
             steps++;
@@ -103,7 +112,7 @@ class RegionSurveyTest {
     @Test
     void surveyJoinsSmallLastPieceToPrevious() {
         write(0, 1100, 1);
-        SplitKeyFinder.Found found = survey(region(0, 2000), 1000 * ROW_BYTES, 1_000_000);
+        SplitKeyFinder.Found found = survey(region(0, 2000), 1000 * ROW_BYTES);
         assertEquals(1, found.borders().size());
         assertEquals(500, found.pieces().get(0).keys());
         assertEquals(600, found.pieces().get(1).keys());
@@ -112,7 +121,7 @@ class RegionSurveyTest {
     @Test
     void surveyFindsNoSplitKeyWithinLimits() {
         write(0, 1000, 1);
-        SplitKeyFinder.Found found = survey(region(0, 2000), 1000 * ROW_BYTES, 1000);
+        SplitKeyFinder.Found found = survey(region(0, 2000), 1000 * ROW_BYTES);
         assertEquals(0, found.borders().size());
         assertEquals(new Size(1000L * ROW_BYTES, 1000), found.total());
     }
@@ -120,10 +129,9 @@ class RegionSurveyTest {
     @Test
     void surveyKeepsVersionsOfKeyTogether() {
         write(0, 1, 5000);
-        assertEquals(
-                0, survey(region(0, 1), 100 * ROW_BYTES, 1_000_000).borders().size());
+        assertEquals(0, survey(region(0, 1), 100 * ROW_BYTES).borders().size());
         write(1, 2, 5000);
-        SplitKeyFinder.Found found = survey(region(0, 2), 100 * ROW_BYTES, 1_000_000);
+        SplitKeyFinder.Found found = survey(region(0, 2), 100 * ROW_BYTES);
         assertEquals(1, found.borders().size());
         assertEquals(ByteString.copyFrom(key(1)), found.borders().get(0));
         assertEquals(5000, found.pieces().get(0).keys());
@@ -139,17 +147,17 @@ class RegionSurveyTest {
         // The value of an uncommitted transaction has no version yet.
         batch.put(Family.DEFAULT, MvccKeys.large(key(50), 7), new byte[100_000]);
         data.write(batch);
-        SplitKeyFinder.Found found = survey(region(0, 100), 600_000, 1_000_000);
+        SplitKeyFinder.Found found = survey(region(0, 100), 600_000);
         assertEquals(11, found.pieces().stream().mapToLong(Size::bytes).sum() / 100_000);
         assertEquals(10, found.total().keys());
-        assertEquals(3, found.borders().size());
+        assertEquals(2, found.borders().size());
         assertEquals(ByteString.copyFrom(key(3)), found.borders().get(0));
     }
 
     @Test
     void surveyReportsIncompleteWalk() {
         write(0, 5000, 1);
-        SplitKeyFinder.Found found = survey(region(0, 9000), 100 * ROW_BYTES, 1_000_000);
+        SplitKeyFinder.Found found = survey(region(0, 9000), 100 * ROW_BYTES);
         assertFalse(found.complete());
         assertEquals(16, found.borders().size());
         assertEquals(17, found.pieces().size());

@@ -32,6 +32,11 @@ class ReportsTest {
     private final RegionHeartbeatSender reports = new RegionHeartbeatSender(
             new RegionHeartbeatSender.Audience() {
                 @Override
+                public long splitBytes() {
+                    return Long.MAX_VALUE;
+                }
+
+                @Override
                 public boolean findsStoreOverloaded() {
                     return false;
                 }

@@ -162,9 +162,7 @@ public final class EmbeddedNodes implements EmbeddedNodeProvider {
 
     /** Adds the sizes for Stores that share the process of an application. */
     private static StoreSettings embedded(StoreSettings settings, long regionSplitBytes) {
-        SplitSettings splits =
-                regionSplitBytes == 0 ? SplitSettings.EMBEDDED : SplitSettings.EMBEDDED.withMaxBytes(regionSplitBytes);
-        return settings.withSplits(splits)
+        return settings.withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))
                 .withLogs(LogSettings.ofMemory(
                         MemoryBudget.logBytes() / settings.nodeAddresses().size()))
                 .withBlocks(MemoryBudget.BLOCKS);

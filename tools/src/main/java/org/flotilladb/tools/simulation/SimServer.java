@@ -173,6 +173,7 @@ final class SimServer {
                 .withMembers(world.memberSettings())
                 .withChecks(world.checkSettings())
                 .withSplits(world.splitSettings())
+                .withRole(world.role())
                 .withPlacement(world.placementSettings())
                 .withDisk(() -> usableBytes, RESERVE_BYTES)
                 .withBlocks(blocks())

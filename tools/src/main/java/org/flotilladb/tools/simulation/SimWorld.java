@@ -21,6 +21,7 @@ import org.flotilladb.region.store.common.LogSettings;
 import org.flotilladb.region.store.common.MemberSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.SplitSettings;
+import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
 import org.flotilladb.tools.simulation.check.DamageTracker;
 import org.flotilladb.tools.simulation.check.FieldVersions;
@@ -71,6 +72,8 @@ final class SimWorld {
     private final boolean directed;
 
     private final SplitSettings splits;
+    /** Whether the nodes are applications, which have learners, and the Placement Driver chooses the size of Regions. */
+    private final boolean hasApplications;
 
     private final ClusterInvariants invariants;
     private final DamageTracker damage = new DamageTracker();
@@ -120,6 +123,9 @@ final class SimWorld {
         directed = settings.directed() != null ? settings.directed() : draw < (moving ? 3 : 1);
         joins = moving && directed && random.fork("joining").nextInt(2) == 0;
         splits = directed ? SimulationSettings.smallRegions(order) : SplitSettings.DEFAULT;
+        hasApplications = directed
+                && !settings.isScripted()
+                && random.fork("applications").nextInt(3) == 0;
         invariants = new ClusterInvariants(nodes);
         callerRuns = character.nextInt(2) == 0;
         boolean shortLogs = character.nextInt(2) == 0;
@@ -268,11 +274,22 @@ final class SimWorld {
     }
 
     SplitSettings splitSettings() {
-        return splits;
+        return hasApplications ? SplitSettings.DEFAULT : splits;
+    }
+
+    StoreRole role() {
+        return hasApplications ? StoreRole.APPLICATION : StoreRole.SERVER;
     }
 
     PlacementSettings placementSettings() {
-        return PlacementSettings.newBuilder()
+        PlacementSettings.Builder placement = PlacementSettings.newBuilder();
+        if (hasApplications) {
+            placement
+                    .setSpreadRegionBytes(splits.maxBytes())
+                    .setMaxRegionBytes(3 * splits.maxBytes())
+                    .setMergeAfterMs(1000);
+        }
+        return placement
                 .setRetentionMs(retentionMs)
                 .setLockLeaseMs(settings.isScripted() ? SCRIPTED_LOCK_LEASE_MS : LOCK_LEASE_MS)
                 .build();

@@ -106,11 +106,8 @@ public record SimulationSettings(
         return bugs.isEmpty() ? FailPoints.OFF : FailPoints.of(bugs::contains);
     }
 
-    /** Draws the limits for splits. The work of a run exceeds at least one of them. */
+    /** Draws the limits for splits. The work of a run exceeds the size. */
     static SplitSettings smallRegions(RandomSource draws) {
-        long far = 1 << 20;
-        return draws.nextInt(4) == 0
-                ? new SplitSettings(far, 200 + draws.nextInt(200), far)
-                : new SplitSettings(10_000 + draws.nextInt(12_000), far, far);
+        return new SplitSettings(10_000 + draws.nextInt(12_000), 1 << 20);
     }
 }

@@ -210,7 +210,7 @@ class LeaderPlacementTest {
 
     @Test
     void busyRegionIsSplitAndSpreadOnlyFromASaturatedNodeToIdleOnes() {
-        open(3, StoreRole.SERVER, 1, settings -> settings.withSplits(new SplitSettings(1 << 30, 1 << 20, 150)));
+        open(3, StoreRole.SERVER, 1, settings -> settings.withSplits(new SplitSettings(1 << 30, 150)));
         cluster.nodes.forEach(node -> node.processorPercent = () -> 100);
         readAndWrite(15);
         assertEquals(1, cluster.regions().size());

@@ -3,13 +3,16 @@ package org.flotilladb.tools.placement;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.ListOperatorsRequest;
 import org.flotilladb.proto.ListStoresRequest;
+import org.flotilladb.proto.MergeRegionRequest;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PlacementRequest;
@@ -45,7 +48,7 @@ import org.junit.jupiter.api.Test;
 class PlacedStoresTest {
     private static final int STORES = 5;
     private static final int REGIONS = 20;
-    private static final SplitSettings SPLITS = new SplitSettings(40_000, 1_000_000, 300);
+    private static final SplitSettings SPLITS = new SplitSettings(40_000, 300);
 
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
     private final LocalTransport transport = new LocalTransport(null);
@@ -231,22 +234,32 @@ class PlacedStoresTest {
     }
 
     @Test
-    void smallAdjacentRegionsAreMovedTogetherAndMerged() {
+    void adjacentRegionsAreMovedTogetherAndMerged() {
         run(60_000);
         isBalanced(ids());
-        set(PlacementSettings.newBuilder().setMergeBelowBytes(20_000));
-        run(780_000);
-        int left = regions().size();
-        assertTrue(left <= REGIONS * 2 / 3, () -> regions().size() + " Regions\n" + operators());
+        assertEquals(REGIONS, regions().size());
+        for (int merges = 0; merges < REGIONS / 3; merges++) {
+            int before = regions().size();
+            ask(PlacementRequest.newBuilder()
+                    .setMergeRegion(MergeRegionRequest.newBuilder()
+                            .setRegionId(regions().values().stream()
+                                    .sorted(Comparator.comparing(
+                                            Region::getStart, ByteString.unsignedLexicographicalComparator()))
+                                    .toList()
+                                    .get(merges)
+                                    .getId())));
+            run(20_000);
+            assertEquals(before - 1, regions().size(), this::operators);
+        }
         long brought = ask(PlacementRequest.newBuilder().setListOperators(ListOperatorsRequest.getDefaultInstance()))
                 .getListOperators()
                 .getFinishedList()
                 .stream()
-                .filter(each ->
-                        each.getKind().equals("merge") && each.getState().equals("DONE") && each.getStepsCount() > 1)
+                .filter(each -> each.getReason().endsWith("merge")
+                        && each.getState().equals("DONE")
+                        && each.getStepsCount() > 1)
                 .count();
         assertTrue(brought > 0, this::operators);
-        set(PlacementSettings.newBuilder().setMergeBelowBytes(0));
         run(60_000);
         isSpread(ids());
     }

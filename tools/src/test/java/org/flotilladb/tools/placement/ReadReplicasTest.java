@@ -66,12 +66,14 @@ class ReadReplicasTest {
     }
 
     @Test
-    void learnersReturnAfterMerge() {
+    void learnersStayDuringMerge() {
+        List<Peer> before = cluster.regions().get(0).getPeersList();
         cluster.done(cluster.client.split(RoleCluster.key(5)));
         cluster.run(10_000);
         cluster.done(cluster.admin().merge(cluster.regions().get(1).getId(), 1));
 
-        cluster.await("one Region with learners", () -> cluster.regions().size() == 1 && hasPeers(3, 2));
+        cluster.await("one Region with learners", () -> cluster.regions().size() == 1);
+        assertEquals(before, cluster.regions().get(0).getPeersList());
         cluster.assertRows(IntStream.range(0, 10));
     }
 

@@ -43,7 +43,7 @@ final class RoleCluster {
     final List<Node> nodes = new ArrayList<>();
     private final SimTime time;
     private final UnaryOperator<StoreSettings> settings;
-    private final FaultCounts faults = new FaultCounts();
+    final FaultCounts faults = new FaultCounts();
     private final List<String> addresses = new ArrayList<>();
 
     /** A node over all its incarnations. */

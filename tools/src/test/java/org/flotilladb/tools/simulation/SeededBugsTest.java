@@ -35,12 +35,14 @@ class SeededBugsTest {
             "old-rows-kept",
             "bare-peer-takes-the-log",
             "merge-epoch-unchecked",
+            "merge-learner-unseen",
             "corrupt-peer-goes-on",
             "placement-tombstone-forgotten",
             "safe-point-lost-by-merge",
             "safe-point-lost-by-snapshot");
     /** Bugs that need the decisions of the Placement Driver, which changes its own members and requests merges. */
-    private static final List<String> DIRECTED = List.of("merge-epoch-unchecked", "placement-tombstone-forgotten");
+    private static final List<String> DIRECTED =
+            List.of("merge-epoch-unchecked", "merge-learner-unseen", "placement-tombstone-forgotten");
 
     static Stream<Arguments> bugs() {
         String only = System.getProperty("flotilla.bug");
@@ -108,6 +110,7 @@ class SeededBugsTest {
                 arguments("bare-peer-takes-the-log", DRAWN),
                 arguments("merge-without-catching-up", DRAWN),
                 arguments("merging-source-serves", DRAWN),
+                arguments("merge-learner-unseen", Set.of(FaultKind.DELAY, FaultKind.LOSS, FaultKind.PAUSE)),
                 arguments("merge-epoch-unchecked", Set.of(FaultKind.DELAY, FaultKind.LOSS, FaultKind.PAUSE)),
                 arguments("removed-log-before-durable", Set.of(FaultKind.CRASH)),
                 arguments("corrupt-peer-goes-on", Set.of(FaultKind.BIT_ROT)),

@@ -3,13 +3,17 @@ package org.flotilladb.region.client.routing;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.SplitRequest;
 import org.flotilladb.region.client.common.ProtoBytes;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 
-/** Splits Regions at keys. One command splits a Region at up to 128 keys. Thread-safe. */
+/**
+ * Splits Regions at keys, and marks these borders so that the Placement Driver keeps them. One command splits a Region at up
+ * to 128 keys. Thread-safe.
+ */
 public final class RegionSplitter {
     /** Each replica creates all new Regions of a command in one round of its event loop. */
     private static final int MAX_KEYS = 128;
@@ -33,15 +37,18 @@ public final class RegionSplitter {
 
     private CompletableFuture<Void> splitAt(List<byte[]> keys, long deadlineNs) {
         return locate(keys.get(0)).thenCompose(route -> {
-            if (Arrays.equals(route.start(), keys.get(0))) {
+            boolean isBorder = Arrays.equals(route.start(), keys.get(0));
+            if (isBorder && (route.region().getKeepsStart() || !canMark())) {
                 return splitAt(keys.subList(1, keys.size()));
             }
             int count = 1;
-            while (count < keys.size() && count < MAX_KEYS && route.contains(keys.get(count))) {
+            while (!isBorder && count < keys.size() && count < MAX_KEYS && route.contains(keys.get(count))) {
                 count++;
             }
             List<byte[]> later = keys.subList(count, keys.size());
-            return split(route, keys.subList(0, count), deadlineNs)
+            return (isBorder
+                            ? send(route, SplitRequest.newBuilder(), deadlineNs)
+                            : split(route, keys.subList(0, count), deadlineNs))
                     .thenCompose(done ->
                             done ? splitAt(later) : client.regroup(deadlineNs, () -> splitAt(keys, deadlineNs)));
         });
@@ -71,10 +78,18 @@ public final class RegionSplitter {
                     split.addNewPeerIds(id++);
                 }
             }
-            return client.router()
-                    .call(route, RegionRequest.newBuilder().setSplit(split), deadlineNs)
-                    .thenCompose(result -> onResponse(route, result));
+            return send(route, split, deadlineNs);
         });
+    }
+
+    private boolean canMark() {
+        return client.placement().clusterVersion() >= ClusterVersion.REGION_SIZES;
+    }
+
+    private CompletableFuture<Boolean> send(Route route, SplitRequest.Builder split, long deadlineNs) {
+        return client.router()
+                .call(route, RegionRequest.newBuilder().setSplit(split.setByHand(canMark())), deadlineNs)
+                .thenCompose(result -> onResponse(route, result));
     }
 
     private CompletableFuture<Boolean> onResponse(Route route, RequestRouter.Result result) {

@@ -3,13 +3,13 @@ package org.flotilladb.region.placement.engine;
 import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.placement.engine.check.MergeCheck;
 import org.flotilladb.region.placement.engine.check.PeerColocator;
 import org.flotilladb.region.placement.engine.check.PeerMovePlanner;
-import org.flotilladb.region.placement.engine.check.ReadDemand;
 import org.flotilladb.region.placement.engine.check.SplitCheck;
 import org.flotilladb.region.placement.engine.operator.IdSource;
 import org.flotilladb.region.placement.engine.operator.OperatorController;
@@ -27,7 +27,6 @@ public final class AdminOperators {
     private final OperatorController operators;
     private final PeerMovePlanner moves;
     private final PeerColocator gathering;
-    private final ReadDemand readDemand;
     private final IdSource ids;
 
     AdminOperators(
@@ -35,13 +34,11 @@ public final class AdminOperators {
             OperatorController operators,
             PeerMovePlanner moves,
             PeerColocator gathering,
-            ReadDemand readDemand,
             IdSource ids) {
         this.cluster = cluster;
         this.operators = operators;
         this.moves = moves;
         this.gathering = gathering;
-        this.readDemand = readDemand;
         this.ids = ids;
     }
 
@@ -73,7 +70,8 @@ public final class AdminOperators {
         if (region.region().getStart().equals(key)) {
             return Outcome.NOTHING;
         }
-        List<OperatorStep> steps = SplitCheck.split(region, List.of(key), ids);
+        List<OperatorStep> steps =
+                SplitCheck.split(region, List.of(key), cluster.version() >= ClusterVersion.REGION_SIZES, ids);
         return steps == null
                 ? Outcome.later("no IDs for a split are available yet, or a membership change is in progress")
                 : begin(region, "admin command: split", steps);
@@ -120,9 +118,6 @@ public final class AdminOperators {
         }
         if (wrong != null) {
             return Outcome.refused(wrong);
-        }
-        if (readDemand.pauseForMerge(region, target)) {
-            return Outcome.later("the learners of both Regions are being removed");
         }
         if (operators.of(target.id()) != null) {
             return Outcome.later("Region " + target.id() + " has a running operator");

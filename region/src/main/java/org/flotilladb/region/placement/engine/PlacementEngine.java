@@ -30,6 +30,7 @@ import org.flotilladb.region.placement.engine.check.PeerMovePlanner;
 import org.flotilladb.region.placement.engine.check.ReadDemand;
 import org.flotilladb.region.placement.engine.check.RegionBalance;
 import org.flotilladb.region.placement.engine.check.RegionCheck;
+import org.flotilladb.region.placement.engine.check.RegionSizes;
 import org.flotilladb.region.placement.engine.check.ReplicaCheck;
 import org.flotilladb.region.placement.engine.check.SplitCheck;
 import org.flotilladb.region.placement.engine.check.SpreadCheck;
@@ -79,6 +80,7 @@ public final class PlacementEngine {
     private final LostStoreCheck lostStores;
     private final HandOverCheck handOver;
     private final ReadDemand readDemand;
+    private final RegionSizes sizes;
     private long patrolled;
     private long awakeNs;
 
@@ -93,6 +95,7 @@ public final class PlacementEngine {
         PeerMovePlanner moves = new PeerMovePlanner(cluster, operators, ids);
         PeerColocator gathering = new PeerColocator(cluster, operators, moves, ids);
         readDemand = new ReadDemand(cluster);
+        sizes = new RegionSizes(cluster);
         handOver = new HandOverCheck(cluster, moves, readDemand);
         checks = List.of(
                 new LeaderCheck(cluster, moves),
@@ -101,12 +104,12 @@ public final class PlacementEngine {
                 new LearnerCheck(cluster, operators, moves, readDemand),
                 new SplitCheck(ids),
                 new SpreadCheck(cluster, operators, moves),
-                new MergeCheck(cluster, operators, gathering, readDemand));
+                new MergeCheck(cluster, operators, gathering, sizes));
         home = new HomeChoice(cluster, operators);
         leaders = new LeaderGathering(cluster, operators, moves, home);
         regionBalance = new RegionBalance(cluster, operators, moves, leaders);
         loadBalance = new LoadBalance(cluster, operators);
-        steering = new AdminOperators(cluster, operators, moves, gathering, readDemand, ids);
+        steering = new AdminOperators(cluster, operators, moves, gathering, ids);
         members = new MembersCheck(cluster, home);
         lostStores = new LostStoreCheck(cluster);
     }
@@ -121,6 +124,7 @@ public final class PlacementEngine {
         cluster.stores().forEach(store -> store.restart(nowNs));
         readDemand.restart();
         home.restart();
+        sizes.restart();
         patrolled = 0;
     }
 
@@ -134,6 +138,10 @@ public final class PlacementEngine {
 
     public void policy(PlacementPolicy policy) {
         cluster.policy(policy);
+    }
+
+    public void clusterVersion(int version) {
+        cluster.version(version);
     }
 
     /** Must be called when the registry has changed. */
@@ -194,6 +202,7 @@ public final class PlacementEngine {
         cluster.at(nowNs);
         operators.expire();
         readDemand.expire();
+        sizes.look();
         List<RegionView> some = regions.fromId(patrolled).stream().limit(PATROL).toList();
         for (RegionView region : some) {
             if (cluster.isConnected(cluster.store(region.leaderStoreId()))) {
@@ -244,11 +253,12 @@ public final class PlacementEngine {
         return store.isEnding() && cluster.isRecent(store);
     }
 
-    /** Adds to the response for a Store what it must know about the load of the cluster. */
+    /** Adds to the response for a Store what it must know to split Regions. */
     public void describeLoad(long storeId, StoreHeartbeatResponse.Builder response) {
         StoreView store = cluster.store(storeId);
         response.setOverloaded(store != null && cluster.isOverloaded(store))
-                .setLeadersSpread(cluster.areLeadersSpread());
+                .setLeadersSpread(cluster.areLeadersSpread())
+                .setSplitBytes(sizes.splitBytes());
     }
 
     /** Whether the process of a Store waits for decisions before it ends. */

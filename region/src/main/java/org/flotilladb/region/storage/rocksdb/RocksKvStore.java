@@ -7,8 +7,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 import org.flotilladb.region.runtime.ChangeBatch;
 import org.flotilladb.region.runtime.ChangeBatch.Change;
 import org.flotilladb.region.runtime.DataCompactor;
@@ -405,6 +408,31 @@ public final class RocksKvStore implements KvStore {
 
     @Override
     public long approximateSizeBytes(byte[] start, byte[] end) {
+        return approximateBytes(start, end, handle -> 1);
+    }
+
+    @Override
+    public long approximateRowBytes(byte[] start, byte[] end) {
+        return approximateBytes(start, end, this::compressionFactor);
+    }
+
+    /** The mean over all files of the family. */
+    private double compressionFactor(ColumnFamilyHandle handle) {
+        try {
+            Map<String, String> sums = db.getMapProperty(handle, "rocksdb.aggregated-table-properties");
+            ToLongFunction<String> sum = name -> Long.parseLong(sums.get(name));
+            // RocksDB adds eight bytes to each key.
+            long rowBytes = sum.applyAsLong("raw_key_size")
+                    + sum.applyAsLong("raw_value_size")
+                    - Long.BYTES * sum.applyAsLong("num_entries");
+            return Math.max(1, (double) rowBytes / Math.max(1, sum.applyAsLong("data_size")));
+        } catch (RocksDBException e) {
+            // A damaged file has no properties. The reads of its rows report that.
+            return 1;
+        }
+    }
+
+    private long approximateBytes(byte[] start, byte[] end, ToDoubleFunction<ColumnFamilyHandle> factorOfFiles) {
         byte[] last = new byte[64];
         Arrays.fill(last, (byte) 0xff);
         long total = 0;
@@ -413,11 +441,10 @@ public final class RocksKvStore implements KvStore {
                 Slice to = new Slice(end == null || end.length == 0 ? last : end)) {
             List<Range> ranges = List.of(new Range(from, to));
             for (Family family : new Family[] {Family.WRITE, Family.DEFAULT}) {
-                total += db.getApproximateSizes(
-                                handles[family.ordinal()],
-                                ranges,
-                                SizeApproximationFlag.INCLUDE_FILES,
-                                SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
+                ColumnFamilyHandle handle = handles[family.ordinal()];
+                long fileBytes = db.getApproximateSizes(handle, ranges, SizeApproximationFlag.INCLUDE_FILES)[0];
+                total += fileBytes == 0 ? 0 : (long) (fileBytes * factorOfFiles.applyAsDouble(handle));
+                total += db.getApproximateSizes(handle, ranges, SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
             }
         } finally {
             users.exit(slot);

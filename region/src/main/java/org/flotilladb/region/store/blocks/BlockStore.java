@@ -342,6 +342,11 @@ public final class BlockStore implements KvStore {
     }
 
     @Override
+    public long approximateRowBytes(byte @Nullable [] start, byte @Nullable [] end) {
+        return stored.approximateRowBytes(start, end);
+    }
+
+    @Override
     public DataCompactor compactor() {
         return stored.compactor();
     }

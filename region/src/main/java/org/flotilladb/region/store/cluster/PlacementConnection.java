@@ -33,6 +33,7 @@ import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.TimestampRequest;
+import org.flotilladb.region.placement.engine.view.PlacementPolicy;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
@@ -73,6 +74,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private StoreLoad load = StoreLoad.getDefaultInstance();
     private boolean overloaded;
     private boolean leadersSpread;
+    /** 0 until the Placement Driver has named it, which one of an older release never does. */
+    private long clusterSplitBytes;
+
     private volatile int clusterVersion;
     private volatile long storeId;
     private volatile Standing standing = Standing.MEMBER;
@@ -418,6 +422,12 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         return overloaded;
     }
 
+    @Override
+    public long splitBytes() {
+        long bytes = settings.splits().maxBytes() > 0 ? settings.splits().maxBytes() : clusterSplitBytes;
+        return bytes > 0 ? bytes : PlacementPolicy.DEFAULT.maxRegionBytes();
+    }
+
     /** Sends the heartbeat of this Store once a second. The response has the state of the cluster. */
     public void sendHeartbeat(StoreHeartbeat.Builder activity, List<ByteString> readKeys) {
         if (storeId == 0 || !settings.members().directed()) {
@@ -464,6 +474,9 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         if (clusterVersion() >= ClusterVersion.WRITE_SOURCES) {
             heartbeat.setLoad(load).setLeadersSpread(leadersSpread);
         }
+        if (clusterVersion() >= ClusterVersion.REGION_SIZES) {
+            heartbeat.setSplitBytes(settings.splits().maxBytes());
+        }
         heartbeat.setWarmingUp(clusterVersion() >= ClusterVersion.WARM_UP && meter.isWarmingUp());
         if (settings.capacityBytes() > 0) {
             heartbeat
@@ -492,6 +505,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         handOverState = answer.getHandOver();
         overloaded = answer.getOverloaded();
         leadersSpread = answer.getLeadersSpread();
+        clusterSplitBytes = answer.getSplitBytes();
         standing = answer.getDrained() ? Standing.DRAINED : Standing.MEMBER;
         changed(answer.getPlacement(), answer.getStoresVersion(), answer.getStoresList());
         host.learn(answer.getPlacement(), answer.getPlacementIndex(), answer.getPlacementTerm());

@@ -43,6 +43,9 @@ public final class RegionHeartbeatSender {
         /** Whether their leader has last found this Store saturated while another one is idle. */
         boolean findsStoreOverloaded();
 
+        /** The size at which this Store splits Regions at present. */
+        long splitBytes();
+
         /** Sends a request to one of them. Response or failure arrive in the loop, possibly within this call. */
         void ask(String address, PlacementRequest request, Consumer<PlacementResponse> answer, Runnable failed);
     }

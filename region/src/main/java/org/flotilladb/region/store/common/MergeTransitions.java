@@ -41,7 +41,7 @@ public final class MergeTransitions {
                         + each.getMerging().getTarget().getId();
             }
             for (Peer peer : each.getPeersList()) {
-                if (peer.getRole() != PeerRole.VOTER) {
+                if (peer.getRole() != PeerRole.VOTER && peer.getRole() != PeerRole.LEARNER) {
                     return "the membership of Region " + each.getId() + " is being changed";
                 }
             }
@@ -126,7 +126,7 @@ public final class MergeTransitions {
         Region.Builder both =
                 target.toBuilder().setEpoch(target.getEpoch().toBuilder().setRangeVersion(version));
         if (endsAtStartOf(source, target)) {
-            both.setStart(source.getStart());
+            both.setStart(source.getStart()).setKeepsStart(source.getKeepsStart());
         } else {
             both.setEnd(source.getEnd());
         }

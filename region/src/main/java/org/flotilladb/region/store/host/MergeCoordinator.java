@@ -25,6 +25,7 @@ import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.replica.AdjacentRegions;
+import org.flotilladb.region.store.replica.RegionLoad;
 import org.flotilladb.region.store.replica.RegionPeer;
 import org.jspecify.annotations.Nullable;
 
@@ -194,6 +195,10 @@ public final class MergeCoordinator implements AdjacentRegions {
     @Override
     public void merge(CommitMergeRequest merge, KvBatch batch) {
         RegionPeer source = regions.existing(merge.getSource().getId());
+        RegionLoad both = regions.existing(
+                        merge.getSource().getMerging().getTarget().getId())
+                .load();
+        both.becomes(both.size().plus(source.load().size()), false);
         source.endAfterMerge();
         RegionData.buryMerged(batch, merge.getSource(), source.peerId());
         forget(merge.getSource().getId());
@@ -271,13 +276,8 @@ public final class MergeCoordinator implements AdjacentRegions {
     }
 
     private static boolean isQuorum(Region region, TreeSet<Long> confirmations) {
-        int voters = 0;
-        int agree = 0;
-        for (Peer peer : region.getPeersList()) {
-            voters++;
-            agree += confirmations.contains(peer.getId()) ? 1 : 0;
-        }
-        return agree > voters / 2;
+        List<Long> voters = GroupMembership.confState(region).voters();
+        return voters.stream().filter(confirmations::contains).count() > voters.size() / 2;
     }
 
     /** Handles the notice of a source's peer: as far as its Store knows, the merge cannot be committed any more. */

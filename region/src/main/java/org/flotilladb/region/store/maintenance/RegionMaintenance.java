@@ -24,7 +24,7 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
 
     private static final int SEND_EVERY_TICKS = 2;
     private static final int GREET_EVERY_TICKS = 10;
-    /** A change of a Region's size below this fraction of the size limit is not reported. */
+    /** A change of a Region's size below this fraction of a small Region is not reported. */
     private static final int SMALL_PART = 16;
 
     private final StoreSettings settings;
@@ -52,9 +52,9 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
         this.settings = settings;
         this.clock = clock;
         this.regions = regions;
-        splits = new SplitChecker(settings.splits(), work, counters, this::changed, audience::findsStoreOverloaded);
+        splits = new SplitChecker(settings.splits(), work, counters, this::changed, audience);
         this.safePoints = safePoints;
-        reports = new RegionHeartbeatSender(audience, this, settings.splits().maxBytes() / SMALL_PART, onResponse);
+        reports = new RegionHeartbeatSender(audience, this, settings.splits().handyBytes() / SMALL_PART, onResponse);
     }
 
     /** Checks the next Regions. Called with each tick of the Store. */

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.store.cluster.RegionHeartbeatSender.Audience;
 import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
@@ -48,12 +48,7 @@ public final class SplitChecker {
      *
      * @param pieces the sizes of all pieces except the last one, which is the remainder; counted or estimated
      */
-    private record Proposal(
-            RegionPeer peer, long rangeVersion, List<ByteString> keys, List<Size> pieces, boolean counted) {
-        boolean isValid() {
-            return peer.serving() && peer.region().getEpoch().getRangeVersion() == rangeVersion;
-        }
-    }
+    private record Proposal(Job job, List<ByteString> keys, List<Size> pieces, boolean counted) {}
 
     /**
      * Access to the data, and to threads outside the loop.
@@ -64,30 +59,37 @@ public final class SplitChecker {
     public record Work(
             KvStore data, Scheduler scheduler, Consumer<Runnable> loop, BiConsumer<Region, StorageException> failed) {}
 
-    /** The running measurement. */
-    private record Job(RegionPeer peer, Region region, Size writtenBefore) {}
+    /** A search for split keys, with the state and the limit at its start. */
+    private record Job(RegionPeer peer, Region region, Size writtenBefore, long maxBytes) {
+        long rangeVersion() {
+            return region.getEpoch().getRangeVersion();
+        }
+
+        boolean hasSameRegion() {
+            return peer.serving() && peer.region().getEpoch().getRangeVersion() == rangeVersion();
+        }
+    }
 
     private final SplitSettings limits;
     private final Work work;
     private final StoreCounters counters;
-    private final BooleanSupplier overloaded;
+    private final Audience placement;
     private final Consumer<RegionPeer> changed;
     private final TreeMap<Long, Proposal> proposals = new TreeMap<>();
     private final ArrayDeque<RegionPeer> waiting = new ArrayDeque<>();
-    private boolean busy;
+    /** Null if no measurement runs. A walk ends at its next step when this is no longer its job. */
+    private volatile Job running;
+
     private volatile boolean closed;
 
     /**
      * @param changed is notified, in the loop, of a Region with a new proposal
-     * @param overloaded whether another Store would take a half of a busy Region. Otherwise a split only adds commits in two phases
+     * @param placement knows the size limit, and whether another Store would take a half of a busy Region. Otherwise such a
+     *     split only adds commits in two phases
      */
     SplitChecker(
-            SplitSettings limits,
-            Work work,
-            StoreCounters counters,
-            Consumer<RegionPeer> changed,
-            BooleanSupplier overloaded) {
-        this.overloaded = overloaded;
+            SplitSettings limits, Work work, StoreCounters counters, Consumer<RegionPeer> changed, Audience placement) {
+        this.placement = placement;
         this.limits = limits;
         this.work = work;
         this.counters = counters;
@@ -97,7 +99,15 @@ public final class SplitChecker {
     /** The proposed split keys of the Region; empty when it needs no split. */
     List<ByteString> keys(RegionPeer peer) {
         Proposal proposal = proposals.get(peer.region().getId());
-        return proposal != null && proposal.peer == peer && proposal.isValid() ? proposal.keys : List.of();
+        return proposal != null && proposal.job.peer == peer && isWanted(proposal.job) ? proposal.keys : List.of();
+    }
+
+    private boolean isWanted(Job job) {
+        return job.hasSameRegion() && job.maxBytes == placement.splitBytes();
+    }
+
+    private Job job(RegionPeer peer) {
+        return new Job(peer, peer.region(), peer.load().written(), placement.splitBytes());
     }
 
     /** Checks whether a Region that this Store leads needs a measurement or a split. Called periodically. */
@@ -114,7 +124,7 @@ public final class SplitChecker {
             next();
         } else if (load.requestsPerSecond() > limits.maxRequestsPerSecond()
                 && peer.region().getPeersCount() > 1
-                && overloaded.getAsBoolean()
+                && placement.findsStoreOverloaded()
                 && load.mayDivide(nowNs)) {
             load.divideAgainAfter(nowNs + LOAD_SEARCH_INTERVAL_NS);
             divide(peer);
@@ -122,31 +132,35 @@ public final class SplitChecker {
     }
 
     private boolean tooLarge(RegionLoad load) {
-        Size size = load.size();
-        return (size.bytes() > limits.maxBytes() || size.keys() > limits.maxKeys()) && !load.rests();
+        return load.needsSplitAt(placement.splitBytes());
     }
 
-    /** Discards outdated proposals. */
+    /** Discards outdated proposals, and ends a walk whose result would be discarded. */
     void tidy() {
-        proposals.values().removeIf(proposal -> !proposal.isValid());
+        proposals.values().removeIf(proposal -> !isWanted(proposal.job));
+        if (running != null && !isWanted(running)) {
+            running = null;
+            next();
+        }
     }
 
     // ---- size ------------------------------------------------------------------------------------------------------
 
     /** Starts the measurement of the next Region that waits, if none is running. */
     private void next() {
-        while (!busy && !closed && !waiting.isEmpty()) {
+        while (running == null && !closed && !waiting.isEmpty()) {
             RegionPeer peer = waiting.poll();
             peer.load().waits(false);
             if (!peer.serving() || !keys(peer).isEmpty()) {
                 continue;
             }
-            busy = true;
-            Job job = new Job(peer, peer.region(), peer.load().written());
+            Job job = job(peer);
             if (!peer.load().isMeasured()) {
+                running = job;
                 work.scheduler.execute(() -> estimate(job));
-            } else {
-                SplitKeyFinder survey = new SplitKeyFinder(work.data, job.region, limits);
+            } else if (tooLarge(peer.load())) {
+                running = job;
+                SplitKeyFinder survey = new SplitKeyFinder(work.data, job.region, job.maxBytes);
                 work.scheduler.execute(() -> walk(job, survey));
             }
         }
@@ -155,7 +169,10 @@ public final class SplitChecker {
     private void estimate(Job job) {
         read(job, () -> {
             Size size = SplitKeyFinder.estimate(work.data, job.region);
-            work.loop.accept(() -> ended(job, () -> job.peer.load().measured(size, job.writtenBefore)));
+            work.loop.accept(() -> ended(job, () -> {
+                job.peer.load().measured(size, job.writtenBefore);
+                changed.accept(job.peer);
+            }));
         });
     }
 
@@ -163,8 +180,7 @@ public final class SplitChecker {
         read(job, () -> {
             if (survey.step()) {
                 // Where Regions may be larger than usual, a split is less urgent, and its walk is longer.
-                long pauseNs =
-                        PAUSE_NS * Math.min(MAX_PAUSES, 1 + (limits.maxBytes() - 1) / SplitSettings.DEFAULT.maxBytes());
+                long pauseNs = PAUSE_NS * Math.min(MAX_PAUSES, 1 + (job.maxBytes - 1) / limits.handyBytes());
                 work.scheduler.schedule(pauseNs, () -> walk(job, survey));
             } else {
                 SplitKeyFinder.Found found = survey.found();
@@ -174,7 +190,7 @@ public final class SplitChecker {
     }
 
     private void read(Job job, Runnable reads) {
-        if (closed) {
+        if (closed || !isRunning(job)) {
             return;
         }
         try {
@@ -183,7 +199,7 @@ public final class SplitChecker {
             if (!closed) {
                 work.failed.accept(job.region, e);
                 // Only this Region has unreadable rows: the measurements of the others continue.
-                work.loop.accept(() -> ended(job, () -> unreadable(job.peer.load())));
+                work.loop.accept(() -> ended(job, () -> unreadable(job)));
             }
         } catch (RuntimeException e) {
             // An unexpected exception, for example an invalid key. It stops the Store when it is thrown in the loop.
@@ -193,24 +209,26 @@ public final class SplitChecker {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // A later job may have equal values.
+    private boolean isRunning(Job job) {
+        return running == job;
+    }
+
     private void ended(Job job, Runnable then) {
-        busy = false;
-        Region now = job.peer.region();
-        boolean same = now.getEpoch().getRangeVersion() == job.region.getEpoch().getRangeVersion();
-        if (same && job.peer.serving()) {
-            then.run();
+        if (isRunning(job)) {
+            running = null;
+            if (job.hasSameRegion()) {
+                then.run();
+            }
+            next();
         }
-        next();
     }
 
     /** Keeps the known size of a Region that cannot be measured. */
-    private void unreadable(RegionLoad load) {
+    private void unreadable(Job job) {
+        RegionLoad load = job.peer.load();
         load.measured(load.size(), load.written());
-        delayNextMeasurement(load);
-    }
-
-    private void delayNextMeasurement(RegionLoad load) {
-        load.restsUntilGrownBy(new Size(limits.maxBytes(), limits.maxKeys()).part(2));
+        load.cannotSplitAt(job.maxBytes);
     }
 
     private void found(Job job, SplitKeyFinder.Found found) {
@@ -220,19 +238,18 @@ public final class SplitChecker {
         }
         if (found.borders().isEmpty()) {
             // The Region is smaller than estimated, or consists of one large key.
-            delayNextMeasurement(load);
+            load.cannotSplitAt(job.maxBytes);
         } else {
-            propose(job.peer, found.borders(), found.pieces(), true);
+            propose(job, found.borders(), found.pieces(), true);
         }
     }
 
-    private void propose(RegionPeer peer, List<ByteString> keys, List<Size> pieces, boolean counted) {
-        Region region = peer.region();
+    private void propose(Job job, List<ByteString> keys, List<Size> pieces, boolean counted) {
+        Region region = job.region;
         if (proposals.size() < MAX_PROPOSALS) {
             LOG.info("Proposing to split Region {} into {} Regions", region.getId(), keys.size() + 1);
-            proposals.put(
-                    region.getId(), new Proposal(peer, region.getEpoch().getRangeVersion(), keys, pieces, counted));
-            changed.accept(peer);
+            proposals.put(region.getId(), new Proposal(job, keys, pieces, counted));
+            changed.accept(job.peer);
         }
     }
 
@@ -253,7 +270,7 @@ public final class SplitChecker {
         if (Math.min(at, keys.size() - at) * 100 >= keys.size() * BALANCED_PERCENT
                 && !keys.get(at).equals(peer.region().getStart())) {
             Size half = peer.load().size().part(2);
-            propose(peer, List.of(keys.get(at)), List.of(half, half), false);
+            propose(job(peer), List.of(keys.get(at)), List.of(half, half), false);
         }
     }
 
@@ -266,8 +283,8 @@ public final class SplitChecker {
                 created.stream().map(each -> each.region().getStart()).toList();
         long before = old.region().getEpoch().getRangeVersion() - created.size();
         boolean asProposed = proposal != null
-                && proposal.peer == old
-                && proposal.rangeVersion == before
+                && proposal.job.peer == old
+                && proposal.job.rangeVersion() == before
                 && proposal.keys.equals(starts);
         if (asProposed) {
             counters.count(StoreCounter.AUTOMATIC_SPLITS);

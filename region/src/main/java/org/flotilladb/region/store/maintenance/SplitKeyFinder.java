@@ -9,7 +9,6 @@ import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.store.common.RegionData;
-import org.flotilladb.region.store.common.SplitSettings;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.replica.RegionLoad.Size;
 
@@ -18,6 +17,9 @@ import org.flotilladb.region.store.replica.RegionLoad.Size;
  * snapshot stays open between steps; concurrent writes may be counted or not.
  * A lock counts like the version that it will become, so a large commit spreads over many Regions before it is decided.
  * {@link SplitChecker} runs the steps one after another on the threads of its scheduler.
+ *
+ * <p>A piece has a quarter to three quarters of the limit. It ends where two adjacent keys have the shortest common prefix,
+ * and of such places at the one nearest to half of the limit. So a table stays with its indexes if it fits.
  */
 public final class SplitKeyFinder {
     /** The limit of one step, which takes about a millisecond. */
@@ -32,7 +34,7 @@ public final class SplitKeyFinder {
     private final KvStore data;
     private final byte[] lower;
     private final byte[] upper;
-    private final SplitSettings limits;
+    private final long maxBytes;
     private final List<ByteString> borders = new ArrayList<>();
     private final List<Size> pieces = new ArrayList<>();
     /** The next keys of versions, large values and locks; null where the end was reached. */
@@ -42,6 +44,12 @@ public final class SplitKeyFinder {
     private int lastPrefix;
     private long bytes;
     private long keys;
+    /** The best end of the present piece so far, or null. */
+    private End end;
+
+    /** A place to split, before a stored key. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record End(byte[] key, int commonBytes, Size piece) {}
 
     /**
      * The result of a walk.
@@ -60,10 +68,9 @@ public final class SplitKeyFinder {
         }
     }
 
-    /** @param limits a piece has about half of the allowed size */
-    public SplitKeyFinder(KvStore data, Region region, SplitSettings limits) {
+    public SplitKeyFinder(KvStore data, Region region, long maxBytes) {
         this.data = data;
-        this.limits = limits;
+        this.maxBytes = maxBytes;
         lower = RegionData.lower(region);
         upper = RegionData.upper(region);
         from = new byte[][] {lower, lower, lower};
@@ -72,7 +79,7 @@ public final class SplitKeyFinder {
     /** Estimates the size of a Region from RocksDB's approximate size and the first rows. */
     public static Size estimate(KvStore data, Region region) {
         byte[] lower = RegionData.lower(region);
-        long sizeBytes = data.approximateSizeBytes(lower, RegionData.upper(region));
+        long sizeBytes = data.approximateRowBytes(lower, RegionData.upper(region));
         long sampledBytes = 0;
         int rows = 0;
         try (KvCursor cursor = data.cursor(Family.WRITE, lower, RegionData.upper(region))) {
@@ -125,12 +132,8 @@ public final class SplitKeyFinder {
     private boolean take(byte[] key, int valueBytes, boolean version) {
         boolean newKey = last == null || !MvccKeys.sameKey(last, lastPrefix, key);
         if (newKey) {
-            if (last != null && (bytes >= limits.maxBytes() / 2 || keys >= limits.maxKeys() / 2)) {
-                if (borders.size() == MAX_BORDERS) {
-                    return false;
-                }
-                borders.add(ByteString.copyFrom(MvccKeys.userKey(key)));
-                endPiece();
+            if (last != null && !offerEnd(key)) {
+                return false;
             }
             last = key;
             lastPrefix = MvccKeys.prefixLength(key);
@@ -140,10 +143,33 @@ public final class SplitKeyFinder {
         return true;
     }
 
-    private void endPiece() {
-        pieces.add(new Size(bytes, keys));
-        bytes = 0;
-        keys = 0;
+    /** Considers a split before this key, and ends the piece if it is large. Returns false if there are too many pieces. */
+    private boolean offerEnd(byte[] key) {
+        while (bytes > 0 && bytes >= maxBytes / 4) {
+            int commonBytes = Arrays.mismatch(last, key);
+            boolean isFull = bytes >= maxBytes - maxBytes / 4;
+            if (end == null || (!isFull && isBetterEnd(commonBytes))) {
+                end = new End(key, commonBytes, new Size(bytes, keys));
+            }
+            if (!isFull) {
+                break;
+            }
+            if (borders.size() == MAX_BORDERS) {
+                return false;
+            }
+            borders.add(ByteString.copyFrom(MvccKeys.userKey(end.key)));
+            pieces.add(end.piece);
+            bytes -= end.piece.bytes();
+            keys -= end.piece.keys();
+            end = null;
+        }
+        return true;
+    }
+
+    private boolean isBetterEnd(int commonBytes) {
+        return commonBytes == end.commonBytes
+                ? Math.abs(bytes - maxBytes / 2) < Math.abs(end.piece.bytes() - maxBytes / 2)
+                : commonBytes < end.commonBytes;
     }
 
     /**
@@ -152,20 +178,19 @@ public final class SplitKeyFinder {
      */
     public Found found() {
         boolean complete = lowest() < 0;
-        endPiece();
+        Size rest = new Size(bytes, keys);
+        pieces.add(rest);
         Found all = new Found(List.copyOf(borders), List.copyOf(pieces), complete);
         Size total = all.total();
-        if (complete && total.bytes() <= limits.maxBytes() && total.keys() <= limits.maxKeys()) {
+        if (complete && total.bytes() <= maxBytes) {
             return new Found(List.of(), List.of(total), true);
         }
-        Size end = pieces.get(pieces.size() - 1);
-        boolean small = end.bytes() < limits.maxBytes() / 4 && end.keys() < limits.maxKeys() / 4;
-        if (!complete || !small || borders.size() < 2) {
+        if (!complete || rest.bytes() >= maxBytes / 4 || borders.size() < 2) {
             return all;
         }
         // The last piece is too small for a Region of its own.
         List<Size> joined = new ArrayList<>(pieces.subList(0, pieces.size() - 2));
-        joined.add(pieces.get(pieces.size() - 2).plus(end));
+        joined.add(pieces.get(pieces.size() - 2).plus(rest));
         return new Found(List.copyOf(borders.subList(0, borders.size() - 1)), joined, true);
     }
 }

@@ -69,6 +69,10 @@ final class ConfigChangeProposer {
             command.answer.accept(RegionErrors.busy(changing));
             return;
         }
+        if (split.getByHand() && split.getKeysCount() == 0) {
+            proposals.propose(command.answer, RegionEntry.newBuilder().setKeepStart(true), null);
+            return;
+        }
         Region region = replica.region();
         if (!replica.liveness.hasMajorityApplied(region, replica.peerId())) {
             // The new groups need a quorum that applies the split. A peer may acknowledge entries that it cannot apply.
@@ -136,6 +140,7 @@ final class ConfigChangeProposer {
                     .setId(split.getNewRegionIds(i))
                     .setEpoch(epoch)
                     .setStart(split.getKeys(i))
+                    .setKeepsStart(split.getByHand())
                     .setEnd(i + 1 < split.getKeysCount() ? split.getKeys(i + 1) : old.getEnd());
             for (int p = 0; p < peers; p++) {
                 right.addPeers(old.getPeers(p).toBuilder().setId(split.getNewPeerIds(i * peers + p)));

@@ -49,7 +49,8 @@ final class EntryApplier implements StateMachine {
 
     private boolean splitApplied;
     private boolean wasLeaderAtSplit;
-    private boolean membersChanged;
+    /** In a way that the Placement Driver must learn. */
+    private boolean recordChanged;
 
     /** The last applied entry that requests a checksum, or 0 once the storage snapshot for it is taken. */
     private long checkIndex;
@@ -181,6 +182,12 @@ final class EntryApplier implements StateMachine {
             replica.updateRecord(PeerFences.trimmed(PeerSafePoint.moved(region, command)), batch);
         } else if (command.hasRaiseFence()) {
             replica.updateRecord(PeerFences.raised(region, command.getRaiseFence()), batch);
+        } else if (command.getKeepStart()) {
+            replica.updateRecord(region.toBuilder().setKeepsStart(true).build(), batch);
+            recordChanged = true;
+            return RegionResponse.newBuilder()
+                    .setSplit(SplitResponse.newBuilder().addRegions(replica.region()))
+                    .build();
         } else if (command.hasSplit()) {
             return applySplit(command.getSplit(), batch);
         } else if (command.hasPrepareMerge()) {
@@ -253,7 +260,7 @@ final class EntryApplier implements StateMachine {
             replica.updateRecord(next, batch);
         }
         replica.liveness.changed(next, store.clock().nanoTime());
-        membersChanged = true;
+        recordChanged = true;
         proposals.finish(
                 proposal,
                 RegionResponse.newBuilder()
@@ -294,8 +301,8 @@ final class EntryApplier implements StateMachine {
             view();
         }
         merges.applied();
-        if (membersChanged) {
-            membersChanged = false;
+        if (recordChanged) {
+            recordChanged = false;
             if (replica.removed) {
                 host.removed(replica.regionId());
             } else {

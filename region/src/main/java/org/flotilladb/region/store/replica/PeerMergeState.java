@@ -6,6 +6,8 @@ import java.util.TreeSet;
 import org.flotilladb.proto.CommitMergeRequest;
 import org.flotilladb.proto.CommitMergeResponse;
 import org.flotilladb.proto.MergeState;
+import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.PrepareMergeRequest;
 import org.flotilladb.proto.PrepareMergeResponse;
 import org.flotilladb.proto.RefuseMergeRequest;
@@ -126,10 +128,14 @@ final class PeerMergeState {
         long nowNs = store.clock().nanoTime();
         long electionNs = store.settings().groups().electionTicks()
                 * store.settings().groups().tickNs();
-        boolean silent = replica.region().getPeersList().stream()
-                .anyMatch(each -> each.getId() != replica.peerId()
-                        && replica.liveness.unheardNs(each.getId(), nowNs) > electionNs);
-        if (silent || !replica.group().allHave(applied)) {
+        // Learners count too: each peer of the target needs all rows of the source on its Store.
+        boolean allHaveLog = replica.region().getPeersList().stream()
+                .filter(each -> each.getRole() != PeerRole.LEARNER
+                        || !store.failPoints().hit("merge-learner-unseen"))
+                .map(Peer::getId)
+                .allMatch(id -> replica.group().has(id, applied)
+                        && (id == replica.peerId() || replica.liveness.unheardNs(id, nowNs) <= electionNs));
+        if (!allHaveLog) {
             return "not every peer of " + regionId + " has caught up";
         }
         return replica.node().dataBytesAfter(applied) > MAX_CARRIED_BYTES

@@ -8,7 +8,6 @@ import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.proto.RegionRequest;
-import org.flotilladb.region.store.mvcc.WriteRecord;
 
 /**
  * The size of a Region and its request rates, as its peer on this Store knows them. The loop calls all methods except
@@ -82,13 +81,14 @@ public final class RegionLoad {
 
     private boolean measured;
     private boolean awaitsCompaction;
-    private long changes;
-    private long deletions;
     /** Of the values that are stored apart from their versions, since this peer was opened. */
     private long largeBytes;
 
     private long largeValues;
-    private Size rest = Size.NONE;
+    /** The last limit for which a walk has found no split key, and the size at that time. */
+    private long unsplitLimitBytes;
+
+    private long unsplitBytes;
     private boolean waiting;
     private long dividesAfterNs;
 
@@ -103,7 +103,6 @@ public final class RegionLoad {
     public void wrote(List<KeyWrite> applied) {
         long bytes = 0;
         long keys = 0;
-        changes += applied.size();
         for (KeyWrite write : applied) {
             boolean version = write.getFamily() == Family.FAMILY_WRITE;
             if (write.getFamily() == Family.FAMILY_LOCK) {
@@ -111,7 +110,6 @@ public final class RegionLoad {
             } else if (!write.getDelete() && (version || write.getFamily() == Family.FAMILY_DEFAULT)) {
                 bytes += write.getKey().size() + write.getValue().size();
                 keys += version ? 1 : 0;
-                deletions += version && WriteRecord.isDelete(write.getValue()) ? 1 : 0;
                 largeBytes += version ? 0 : write.getValue().size();
                 largeValues += version ? 0 : 1;
             }
@@ -136,24 +134,9 @@ public final class RegionLoad {
         }
     }
 
-    /** Takes applied writes out of the {@link #changes}. A load of new rows would otherwise cause scans that find nothing. */
-    void wroteFirstVersions(int count) {
-        changes -= count;
-    }
-
     /** Subtracts versions that garbage collection has removed. */
     void removed(long bytes, long keys) {
         size = size.minus(new Size(bytes, keys));
-    }
-
-    /** The number of writes applied on this Store. Its growth limits how many versions may have become obsolete. */
-    public long changes() {
-        return changes;
-    }
-
-    /** The number of rows whose deletion was applied on this Store. */
-    long deletions() {
-        return deletions;
     }
 
     /** Estimates what so many deleted rows occupy. They may be the few large rows among many small ones. */
@@ -185,7 +168,7 @@ public final class RegionLoad {
     public void becomes(Size other, boolean isMeasured) {
         size = other;
         measured = isMeasured;
-        rest = Size.NONE;
+        unsplitLimitBytes = 0;
     }
 
     /** The size of the removed rows is unknown: the Region must be measured again. */
@@ -202,14 +185,17 @@ public final class RegionLoad {
         }
     }
 
-    /** Disables splits by size until the Region has grown by this amount and by half of its present size. */
-    public void restsUntilGrownBy(Size more) {
-        Size half = size.part(2);
-        rest = size.plus(new Size(Math.max(more.bytes, half.bytes), Math.max(more.keys, half.keys)));
+    /** Records that a walk has found no split key. */
+    public void cannotSplitAt(long limitBytes) {
+        unsplitLimitBytes = limitBytes;
+        unsplitBytes = size.bytes;
     }
 
-    public boolean rests() {
-        return size.bytes <= rest.bytes && size.keys <= rest.keys;
+    /** Whether the Region is above the limit. After a walk without a result, it must first grow by half, and by half of the limit. */
+    public boolean needsSplitAt(long limitBytes) {
+        boolean rests =
+                limitBytes == unsplitLimitBytes && size.bytes <= unsplitBytes + Math.max(limitBytes, unsplitBytes) / 2;
+        return size.bytes > limitBytes && !rests;
     }
 
     /** Whether the Region waits for a measurement. */
@@ -329,6 +315,7 @@ public final class RegionLoad {
     /** Adds the size and the rates to a heartbeat. */
     public void report(RegionHeartbeat.Builder report) {
         report.setSizeBytes(size.bytes)
+                .setUnmeasured(!measured)
                 .setKeys(size.keys)
                 .setReadsPerSecond(reads.perSecond())
                 .setWritesPerSecond(writes.perSecond());

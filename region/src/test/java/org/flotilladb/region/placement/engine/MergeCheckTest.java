@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MergeState;
 import org.flotilladb.proto.MergedRegion;
 import org.flotilladb.proto.Peer;
@@ -289,8 +290,67 @@ class MergeCheckTest {
 
     @Test
     void nothingIsMergedWithoutLimit() {
-        engine.policy(PlacementPolicy.DEFAULT);
+        engine.policy(PlacementPolicy.of(
+                PlacementSettings.newBuilder().setMergeBelowBytes(0).build()));
         staysApart(left, right, 100, 0);
+    }
+
+    @Test
+    void splitOfAnAdministratorStays() {
+        staysApart(left, right.toBuilder().setKeepsStart(true).build(), 100, 0);
+    }
+
+    @Test
+    void nothingIsMergedDuringAnUpgrade() {
+        engine.clusterVersion(ClusterVersion.REGION_SIZES - 1);
+        staysApart(left, right, 100, 0);
+    }
+
+    @Test
+    void regionOfUnknownSizeIsNotMerged() {
+        reportBoth(left, right, 100, 0);
+        pass(11);
+        RegionHeartbeat ofNewLeader =
+                table.get(2).report().toBuilder().setUnmeasured(true).build();
+        assertNull(engine.report(ofNewLeader, nowNs));
+        assertNull(report(left, 100, 0));
+    }
+
+    @Test
+    void regionsThatOneStoreWouldSplitAgainAreNotMerged() {
+        reportBoth(left, right, 100, 0);
+        pass(11);
+        engine.heartbeat(
+                StoreHeartbeat.newBuilder().setStoreId(3).setSplitBytes(300).build(), nowNs);
+        assertNull(reportBoth(left, right, 100, 0));
+    }
+
+    @Test
+    void sourceGetsTheLearnersOfTheTarget() {
+        for (long id = 1; id <= 4; id++) {
+            engine.heartbeat(
+                    StoreHeartbeat.newBuilder()
+                            .setStoreId(id)
+                            .setReadsLocally(true)
+                            .build(),
+                    nowNs);
+        }
+        Region withLearner = left.toBuilder().addPeers(learner(14, 4)).build();
+
+        assertEquals(
+                List.of("add learner peer 1000000 on Store 4", "merge into Region 1"), mergeSteps(right, withLearner));
+        assertEquals(List.of("remove peer 14 on Store 4", "merge into Region 2"), mergeSteps(withLearner, right));
+    }
+
+    private List<String> mergeSteps(Region source, Region target) {
+        reportBoth(source, target, 100, 0);
+        List.copyOf(engine.operators().running())
+                .forEach(each -> engine.operators().cancel(each, "test"));
+        assertNull(
+                engine.steering(nowNs).mergeInto(source.getId(), target.getId()).refused());
+        return engine.operators().of(source.getId()).steps().stream()
+                .map(Object::toString)
+                .toList();
     }
 
     @Test

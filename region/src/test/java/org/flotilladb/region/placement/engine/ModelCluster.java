@@ -157,6 +157,7 @@ final class ModelCluster {
     void settings(int wanted) {
         replicas = wanted;
         engine.policy(PlacementPolicy.of(PlacementSettings.newBuilder()
+                .setMergeBelowBytes(0)
                 .setReplicas(wanted)
                 .setGoneAfterMs(GONE_AFTER_MS)
                 .setSilentAfterMs(SILENT_AFTER_MS)

@@ -61,7 +61,7 @@ public final class LearnerCheck implements RegionCheck {
         // A new leader learns from the first heartbeat whether a Store belongs to an application.
         return !store.hasHeartbeat()
                 || demand.keepsLearner(region, store)
-                || (store.isEphemeral() && store == standby(region) && demand.mayHaveLearners(region))
+                || (store.isEphemeral() && store == standby(region))
                 || (cluster.maySucceed(store) && region.voters().stream().anyMatch(this::isLeaving));
     }
 
@@ -87,7 +87,7 @@ public final class LearnerCheck implements RegionCheck {
         boolean isNeeded = region.voters().stream()
                 .map(voter -> cluster.store(voter.getStoreId()))
                 .anyMatch(store -> store != null && store.isEphemeral());
-        if (!isNeeded || standby(region) != null || !demand.mayHaveLearners(region)) {
+        if (!isNeeded || standby(region) != null) {
             return null;
         }
         List<OperatorStep> steps = cluster.stores().stream()

@@ -2,6 +2,8 @@ package org.flotilladb.region.placement.engine.check;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.flotilladb.proto.ClusterVersion;
+import org.flotilladb.proto.Region;
 import org.flotilladb.region.placement.engine.operator.OperatorController;
 import org.flotilladb.region.placement.engine.operator.OperatorStep;
 import org.flotilladb.region.placement.engine.operator.PlacementOperator.Kind;
@@ -10,8 +12,8 @@ import org.flotilladb.region.placement.engine.view.ClusterView;
 import org.flotilladb.region.placement.engine.view.RegionView;
 
 /**
- * Merges two adjacent Regions that are small and idle. First it moves the peers of the Region that ends to the Stores
- * of the other one.
+ * Merges two adjacent Regions that need not be apart, see {@link RegionSizes}. First it moves the peers of the Region that
+ * ends to the Stores of the other one.
  */
 public final class MergeCheck implements RegionCheck {
     /** The maximum number of concurrent merges. Each one blocks two Regions for a moment. */
@@ -22,28 +24,25 @@ public final class MergeCheck implements RegionCheck {
     private final ClusterView cluster;
     private final OperatorController operators;
     private final PeerColocator gathering;
-    private final ReadDemand readDemand;
+    private final RegionSizes sizes;
 
-    public MergeCheck(
-            ClusterView cluster, OperatorController operators, PeerColocator gathering, ReadDemand readDemand) {
+    public MergeCheck(ClusterView cluster, OperatorController operators, PeerColocator gathering, RegionSizes sizes) {
         this.cluster = cluster;
         this.operators = operators;
         this.gathering = gathering;
-        this.readDemand = readDemand;
+        this.sizes = sizes;
     }
 
     @Override
     public Plan check(RegionView region) {
-        if (cluster.policy().mergeBelowBytes() == 0
-                || !isSmall(region)
-                || operators.count(Kind.MERGE) >= MAX_MERGES
-                || !operators.freeForBalance(region.id())) {
+        // Below that version, nothing tells which splits an administrator has made.
+        if (cluster.version() < ClusterVersion.REGION_SIZES || operators.count(Kind.MERGE) >= MAX_MERGES) {
             return null;
         }
         // Prefers the Region on the left, so that the Regions of a table are merged towards its start.
         for (boolean left : new boolean[] {true, false}) {
             RegionView target = cluster.regions().adjacent(region, left);
-            if (target != null && fits(region, target)) {
+            if (target != null && !(left ? region : target).region().getKeepsStart() && fits(region, target)) {
                 List<OperatorStep> steps = merge(gathering, region, target);
                 return steps == null
                         ? null
@@ -56,20 +55,30 @@ public final class MergeCheck implements RegionCheck {
         return null;
     }
 
-    private boolean isSmall(RegionView region) {
-        return region.report().getSizeBytes() < cluster.policy().mergeBelowBytes()
-                && region.load() < IDLE_LOAD
-                && cluster.nowNs() - region.rangeSinceNs() >= cluster.policy().mergeAfterNs();
-    }
-
     private boolean fits(RegionView region, RegionView target) {
-        return isSmall(target)
-                && bytes(region, target) < cluster.policy().mergeBelowBytes()
-                && operators.freeForBalance(target.id())
+        // The source serves nothing for a moment, so it is the one with less load.
+        return isCandidate(region)
+                && isCandidate(target)
+                && (region.load() < IDLE_LOAD || region.load() <= target.load())
+                && bytes(region, target) < sizes.mergeBelowBytes()
                 && StepSafetyCheck.rejectsMerge(cluster, region, target) == null
                 && gathering.rejects(region, target) == null
-                && gathering.fits(region, target)
-                && !readDemand.pauseForMerge(region, target);
+                && gathering.fits(region, target);
+    }
+
+    private boolean isCandidate(RegionView region) {
+        return (hasJustGrown(region.region())
+                        || cluster.nowNs() - region.rangeSinceNs()
+                                >= cluster.policy().mergeAfterNs())
+                && !region.report().getUnmeasured()
+                && (region.load() < IDLE_LOAD || sizes.belongTogether())
+                && operators.freeForBalance(region.id());
+    }
+
+    /** Whether the last change of the range was a merge. Many Regions would otherwise need many waits to become one. */
+    private static boolean hasJustGrown(Region region) {
+        return region.getMergedList().stream()
+                .anyMatch(each -> each.getRangeVersion() == region.getEpoch().getRangeVersion());
     }
 
     private static long bytes(RegionView region, RegionView target) {

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement.engine.check;
 import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.proto.Peer;
+import org.flotilladb.proto.PeerRole;
 import org.flotilladb.region.placement.engine.operator.IdSource;
 import org.flotilladb.region.placement.engine.operator.OperatorController;
 import org.flotilladb.region.placement.engine.operator.OperatorStep;
@@ -27,23 +28,19 @@ public final class PeerColocator {
         this.ids = ids;
     }
 
-    /**
-     * The Region's peers on Stores where the other Region has none. The leader is the last one, so that a peer that
-     * stays can become the leader before.
-     */
-    private static List<Peer> leaving(RegionView region, RegionView target) {
-        List<Peer> leaving = new ArrayList<>();
-        for (Peer peer : region.voters()) {
-            if (target.voters().stream().noneMatch(other -> other.getStoreId() == peer.getStoreId())) {
-                leaving.add(peer.equals(region.leader()) ? leaving.size() : 0, peer);
-            }
-        }
-        return leaving;
+    /** The Region's peers on Stores where the other Region has none. */
+    private static List<Peer> alone(RegionView region, RegionView other) {
+        return region.peers().stream()
+                .filter(peer -> other.peerOn(peer.getStoreId()) == null)
+                .toList();
     }
 
     /** Why the Stores of the adjacent Region cannot receive the Region's peers, or null. */
     public String rejects(RegionView region, RegionView target) {
-        for (Peer there : leaving(target, region)) {
+        if (region.voters().size() != target.voters().size()) {
+            return region + " and " + target + " have different numbers of voters: try again later";
+        }
+        for (Peer there : alone(target, region)) {
             StoreView store = cluster.store(there.getStoreId());
             if (store == null || !cluster.acceptsPeers(store)) {
                 return region + " needs a peer on each Store of " + target + ", and Store "
@@ -55,7 +52,7 @@ public final class PeerColocator {
 
     /** Whether the moves are within the limits of the Stores. */
     boolean fits(RegionView region, RegionView target) {
-        List<Peer> places = leaving(target, region);
+        List<Peer> places = alone(target, region);
         return places.isEmpty()
                 || (moves.maySend(region, false)
                         && places.stream()
@@ -63,52 +60,70 @@ public final class PeerColocator {
     }
 
     /**
-     * The steps that move the peers; empty if no move is necessary, and null if no IDs are available. Both Regions must
-     * have the same number of voters and no learners.
+     * The steps that give the Region a peer on each Store of the target, and on no other. The roles may differ, since
+     * those of the target remain. Empty if no step is necessary, and null if no IDs are available.
      */
     List<OperatorStep> steps(RegionView region, RegionView target) {
-        List<Peer> leaving = leaving(region, target);
-        List<Peer> places = leaving(target, region);
-        if (leaving.isEmpty()) {
-            return List.of();
-        }
-        long firstId = ids.take(leaving.size());
-        if (firstId == 0) {
+        List<Peer> places = alone(target, region);
+        long nextId = places.isEmpty() ? 0 : ids.take(places.size());
+        if (nextId == 0 && !places.isEmpty()) {
             return null;
         }
         List<OperatorStep> steps = new ArrayList<>();
-        for (int i = 0; i < leaving.size(); i++) {
-            Peer old = leaving.get(i);
-            Peer added = Peer.newBuilder()
-                    .setId(firstId + i)
-                    .setStoreId(places.get(i).getStoreId())
-                    .build();
-            steps.add(OperatorStep.ChangePeers.add(added.getId(), added.getStoreId()));
-            if (!old.equals(region.leader())) {
-                steps.add(OperatorStep.ChangePeers.exchange(added, old));
-            } else if (region.peers().size() == 1) {
-                steps.add(OperatorStep.ChangePeers.promote(added));
-                steps.add(new OperatorStep.TransferLeader(added.getStoreId()));
+        List<Peer> leavingVoters = new ArrayList<>();
+        for (Peer old : alone(region, target)) {
+            if (old.getRole() == PeerRole.LEARNER) {
                 steps.add(OperatorStep.ChangePeers.remove(old));
             } else {
-                steps.add(new OperatorStep.TransferLeader(nextLeader(target, added.getStoreId())));
-                steps.add(OperatorStep.ChangePeers.exchange(added, old));
+                // The leader is the last one, so that a peer that stays can become the leader before.
+                leavingVoters.add(old.equals(region.leader()) ? leavingVoters.size() : 0, old);
+            }
+        }
+        List<Long> votingStoreIds = new ArrayList<>();
+        region.voters().stream()
+                .filter(voter -> !leavingVoters.contains(voter))
+                .forEach(voter -> votingStoreIds.add(voter.getStoreId()));
+        for (Peer there : target.peers()) {
+            Peer own = region.peerOn(there.getStoreId());
+            if (own == null) {
+                own = Peer.newBuilder()
+                        .setId(nextId++)
+                        .setStoreId(there.getStoreId())
+                        .build();
+                steps.add(OperatorStep.ChangePeers.add(own.getId(), own.getStoreId()));
+            }
+            if (there.getRole() == PeerRole.VOTER
+                    && !votingStoreIds.contains(there.getStoreId())
+                    && !leavingVoters.isEmpty()) {
+                steps.addAll(replace(region, leavingVoters.remove(0), own, votingStoreIds));
+                votingStoreIds.add(there.getStoreId());
             }
         }
         return steps;
     }
 
-    /**
-     * The Store that receives the leadership: of the adjacent Region's Stores that have a voter by then, the one with
-     * the fewest leaders.
-     */
-    private long nextLeader(RegionView target, long except) {
+    /** @param votingStoreIds the Stores with a voter that stays */
+    private List<OperatorStep> replace(RegionView region, Peer old, Peer learner, List<Long> votingStoreIds) {
+        if (!old.equals(region.leader())) {
+            return List.of(OperatorStep.ChangePeers.exchange(learner, old));
+        }
+        if (votingStoreIds.isEmpty()) {
+            return List.of(
+                    OperatorStep.ChangePeers.promote(learner),
+                    new OperatorStep.TransferLeader(learner.getStoreId()),
+                    OperatorStep.ChangePeers.remove(old));
+        }
+        return List.of(
+                new OperatorStep.TransferLeader(nextLeader(votingStoreIds)),
+                OperatorStep.ChangePeers.exchange(learner, old));
+    }
+
+    /** The Store that receives the leadership: of those with rows, the one with the fewest leaders. */
+    private long nextLeader(List<Long> storeIds) {
         long best = 0;
-        for (Peer peer : target.peers()) {
-            long storeId = peer.getStoreId();
-            boolean able = storeId != except && cluster.acceptsLeaders(cluster.store(storeId));
-            if (storeId != except
-                    && !cluster.isWitness(peer)
+        for (long storeId : storeIds) {
+            boolean able = cluster.acceptsLeaders(cluster.store(storeId));
+            if (!cluster.store(storeId).isWitness()
                     && (best == 0
                             || (able
                                     && operators.outlook().leaders(storeId)

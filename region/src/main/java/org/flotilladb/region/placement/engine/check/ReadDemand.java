@@ -1,7 +1,6 @@
 package org.flotilladb.region.placement.engine.check;
 
 import com.google.protobuf.ByteString;
-import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.flotilladb.proto.StoreHeartbeat;
@@ -18,13 +17,10 @@ public final class ReadDemand {
     private static final long SMALL_CLUSTER_BYTES = 256L << 20;
 
     private static final long IDLE_NS = TimeUnit.MINUTES.toNanos(30);
-    private static final long MERGE_PAUSE_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final ClusterView cluster;
     /** By Store and Region. */
     private final TreeMap<Long, TreeMap<Long, Long>> lastReadNs = new TreeMap<>();
-    /** By Region. */
-    private final TreeMap<Long, Long> pausedAtNs = new TreeMap<>();
 
     private long leadsSinceNs;
 
@@ -48,24 +44,14 @@ public final class ReadDemand {
         }
     }
 
-    /** Forgets old reads and ends pauses. */
+    /** Forgets old reads. */
     public void expire() {
         lastReadNs.values().forEach(reads -> reads.values().removeIf(readNs -> cluster.nowNs() - readNs > IDLE_NS));
         lastReadNs.values().removeIf(TreeMap::isEmpty);
-        pausedAtNs.values().removeIf(sinceNs -> cluster.nowNs() - sinceNs > MERGE_PAUSE_NS);
-    }
-
-    /** Has the learners of two Regions removed for a time, because a merge allows none. Returns whether there are any. */
-    public boolean pauseForMerge(RegionView source, RegionView target) {
-        boolean hasLearners = !source.learners().isEmpty() || !target.learners().isEmpty();
-        if (hasLearners) {
-            List.of(source, target).forEach(region -> pausedAtNs.put(region.id(), cluster.nowNs()));
-        }
-        return hasLearners;
     }
 
     boolean wantsLearner(RegionView region, StoreView store) {
-        return mayHaveLearner(region, store)
+        return mayHaveLearner(store)
                 && (isRead(region, store)
                         || (cluster.regions().sizeBytes() <= SMALL_CLUSTER_BYTES
                                 && cluster.regions().complete()));
@@ -74,17 +60,12 @@ public final class ReadDemand {
     /** The limits are wider than those for a new learner, so that a Region is not copied again and again. */
     boolean keepsLearner(RegionView region, StoreView store) {
         boolean isObserved = cluster.nowNs() - Math.max(leadsSinceNs, region.rangeSinceNs()) > IDLE_NS;
-        return mayHaveLearner(region, store)
+        return mayHaveLearner(store)
                 && (isRead(region, store) || !isObserved || cluster.regions().sizeBytes() <= 2 * SMALL_CLUSTER_BYTES);
     }
 
-    private boolean mayHaveLearner(RegionView region, StoreView store) {
-        return store.last().getReadsLocally() && !cluster.isFull(store) && mayHaveLearners(region);
-    }
-
-    /** False while the Region waits for a merge. */
-    boolean mayHaveLearners(RegionView region) {
-        return !pausedAtNs.containsKey(region.id());
+    private boolean mayHaveLearner(StoreView store) {
+        return store.last().getReadsLocally() && !cluster.isFull(store);
     }
 
     private boolean isRead(RegionView region, StoreView store) {

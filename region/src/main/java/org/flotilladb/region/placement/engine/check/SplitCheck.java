@@ -22,7 +22,7 @@ public final class SplitCheck implements RegionCheck {
         if (keys.isEmpty()) {
             return null;
         }
-        List<OperatorStep> steps = split(region, keys, ids);
+        List<OperatorStep> steps = split(region, keys, false, ids);
         return steps == null ? null : new Plan(Kind.SPLIT, "its leader proposed split keys", steps);
     }
 
@@ -30,7 +30,7 @@ public final class SplitCheck implements RegionCheck {
      * The step that splits a Region at these keys. Returns null if no IDs are available, or if a membership change is
      * in progress.
      */
-    public static List<OperatorStep> split(RegionView region, List<ByteString> keys, IdSource ids) {
+    public static List<OperatorStep> split(RegionView region, List<ByteString> keys, boolean byHand, IdSource ids) {
         if (region.joint()) {
             return null;
         }
@@ -39,7 +39,7 @@ public final class SplitCheck implements RegionCheck {
         if (next == 0) {
             return null;
         }
-        SplitRequest.Builder split = SplitRequest.newBuilder().addAllKeys(keys);
+        SplitRequest.Builder split = SplitRequest.newBuilder().addAllKeys(keys).setByHand(byHand);
         for (int i = 0; i < keys.size(); i++) {
             split.addNewRegionIds(next++);
             for (int j = 0; j < peers; j++) {

@@ -2,6 +2,7 @@ package org.flotilladb.region.placement.engine.operator;
 
 import java.util.List;
 import java.util.TreeMap;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerChange;
 import org.flotilladb.proto.PeerChangeKind;
@@ -98,7 +99,13 @@ public final class StepSafetyCheck {
     /** Why the two adjacent Regions cannot be merged now, or null. Their peers may be on different Stores. */
     public static String rejectsMerge(ClusterView cluster, RegionView region, RegionView target) {
         for (RegionView each : List.of(region, target)) {
-            if (!cluster.isSettled(each) || each.region().hasMerging()) {
+            if (!each.learners().isEmpty() && cluster.version() < ClusterVersion.REGION_SIZES) {
+                return each
+                        + " has learners, and their merge needs this release on all nodes: complete the upgrade first";
+            }
+            if (!cluster.isSettled(each)
+                    || each.region().hasMerging()
+                    || !each.learners().stream().allMatch(learner -> cluster.isLive(each, learner))) {
                 return each
                         + " changes its members, is being merged, or has peers that are not caught up: try again later";
             }

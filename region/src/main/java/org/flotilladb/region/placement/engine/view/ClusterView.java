@@ -3,6 +3,7 @@ package org.flotilladb.region.placement.engine.view;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.PeerRole;
 import org.flotilladb.proto.StoreHeartbeat;
@@ -31,6 +32,7 @@ public final class ClusterView {
     private final RegionTable regions;
     private final FailPoints failPoints;
     private PlacementPolicy policy = PlacementPolicy.DEFAULT;
+    private int version = ClusterVersion.HIGHEST;
     private long nowNs;
     private boolean leadersSpread;
 
@@ -63,6 +65,14 @@ public final class ClusterView {
 
     public PlacementPolicy policy() {
         return policy;
+    }
+
+    public void version(int clusterVersion) {
+        version = clusterVersion;
+    }
+
+    public int version() {
+        return version;
     }
 
     public RegionTable regions() {
@@ -236,6 +246,11 @@ public final class ClusterView {
     public boolean isReceiving(long storeId) {
         StoreView store = stores.get(storeId);
         return isConnected(store) && store.last().getReceivingSnapshots() > 0;
+    }
+
+    /** Whether a peer of the Region seems to receive a snapshot. Another leader would begin it again. */
+    public boolean isBeingCopied(RegionView region) {
+        return region.peers().stream().anyMatch(peer -> !region.isCaughtUp(peer) && isReceiving(peer.getStoreId()));
     }
 
     /** Whether enough voters respond to commit entries. */

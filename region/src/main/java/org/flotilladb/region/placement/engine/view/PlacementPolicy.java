@@ -11,9 +11,10 @@ import org.flotilladb.proto.PlacementSettings;
  * @param movesPerStore the maximum number of peers that one Store sends or receives concurrently
  * @param leaderMoves the maximum number of concurrent leader transfers for balance
  * @param balance whether to balance peers, leaders and load
- * @param mergeBelowBytes adjacent idle Regions with a smaller total size are merged; 0 switches merges off
- * @param mergeAfterNs a Region is not merged for this time after its range has changed, since a recent split probably
- *     had a reason
+ * @param spreadRegionBytes Regions are split at this size while further Stores can take a part of the data or the load
+ * @param maxRegionBytes otherwise they are split at this size
+ * @param mergeBelowBytes only adjacent Regions with a smaller total size are merged; 0 switches merges off
+ * @param mergeAfterNs a Region is not merged for this time after a split, which probably had a reason
  * @param retentionMs the minimum time for which overwritten and deleted versions are kept
  * @param lockLeaseMs how long a process that is connected, but silent, keeps its row locks
  */
@@ -24,6 +25,8 @@ public record PlacementPolicy(
         int movesPerStore,
         int leaderMoves,
         boolean balance,
+        long spreadRegionBytes,
+        long maxRegionBytes,
         long mergeBelowBytes,
         long mergeAfterNs,
         long retentionMs,
@@ -32,6 +35,7 @@ public record PlacementPolicy(
     public static final int MAX_REPLICAS = 9;
 
     private static final long MAX_MERGED_BYTES = 1L << 40;
+    private static final long MIN_REGION_BYTES = 64 << 10;
     /** Clients announce their transactions once a second. */
     private static final long MIN_RETENTION_MS = 3000;
     /** 100 days. */
@@ -45,8 +49,19 @@ public record PlacementPolicy(
     private static final long MS = 1_000_000L;
     private static final long MAX_MS = Long.MAX_VALUE / MS / 4;
 
-    public static final PlacementPolicy DEFAULT =
-            new PlacementPolicy(3, 30 * 60_000 * MS, 10_000 * MS, 4, 16, true, 0, 10 * 60_000 * MS, 3_600_000, 30_000);
+    public static final PlacementPolicy DEFAULT = new PlacementPolicy(
+            3,
+            30 * 60_000 * MS,
+            10_000 * MS,
+            4,
+            16,
+            true,
+            96L << 20,
+            4L << 30,
+            2L << 30,
+            10 * 60_000 * MS,
+            3_600_000,
+            30_000);
 
     /** The given settings, with defaults for those that are missing. */
     public static PlacementPolicy of(PlacementSettings settings) {
@@ -57,6 +72,8 @@ public record PlacementPolicy(
                 settings.hasMovesPerStore() ? settings.getMovesPerStore() : DEFAULT.movesPerStore,
                 settings.hasLeaderMoves() ? settings.getLeaderMoves() : DEFAULT.leaderMoves,
                 settings.hasBalance() ? settings.getBalance() : DEFAULT.balance,
+                settings.hasSpreadRegionBytes() ? settings.getSpreadRegionBytes() : DEFAULT.spreadRegionBytes,
+                settings.hasMaxRegionBytes() ? settings.getMaxRegionBytes() : DEFAULT.maxRegionBytes,
                 settings.hasMergeBelowBytes() ? settings.getMergeBelowBytes() : DEFAULT.mergeBelowBytes,
                 settings.hasMergeAfterMs() ? settings.getMergeAfterMs() * MS : DEFAULT.mergeAfterNs,
                 settings.hasRetentionMs() ? settings.getRetentionMs() : DEFAULT.retentionMs,
@@ -72,6 +89,8 @@ public record PlacementPolicy(
                 .setMovesPerStore(movesPerStore)
                 .setLeaderMoves(leaderMoves)
                 .setBalance(balance)
+                .setSpreadRegionBytes(spreadRegionBytes)
+                .setMaxRegionBytes(maxRegionBytes)
                 .setMergeBelowBytes(mergeBelowBytes)
                 .setMergeAfterMs(mergeAfterNs / MS)
                 .setRetentionMs(retentionMs)
@@ -95,6 +114,15 @@ public record PlacementPolicy(
         }
         if (wanted.hasLeaderMoves() && !inRange(wanted.getLeaderMoves(), 1, 1000)) {
             return "leader_moves must be 1 to 1000, not " + wanted.getLeaderMoves();
+        }
+        if (wanted.hasSpreadRegionBytes()
+                && !inRange(wanted.getSpreadRegionBytes(), MIN_REGION_BYTES, MAX_MERGED_BYTES)) {
+            return "spread_region_bytes must be " + MIN_REGION_BYTES + " to " + MAX_MERGED_BYTES + ", not "
+                    + wanted.getSpreadRegionBytes();
+        }
+        if (wanted.hasMaxRegionBytes() && !inRange(wanted.getMaxRegionBytes(), MIN_REGION_BYTES, MAX_MERGED_BYTES)) {
+            return "max_region_bytes must be " + MIN_REGION_BYTES + " to " + MAX_MERGED_BYTES + ", not "
+                    + wanted.getMaxRegionBytes();
         }
         if (wanted.hasMergeBelowBytes() && !inRange(wanted.getMergeBelowBytes(), 0, MAX_MERGED_BYTES)) {
             return "merge_below_bytes must be 0 to " + MAX_MERGED_BYTES + ", not " + wanted.getMergeBelowBytes();
