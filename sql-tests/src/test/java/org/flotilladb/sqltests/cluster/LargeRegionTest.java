@@ -28,6 +28,7 @@ class LargeRegionTest {
     private static final int MEGABYTES = Integer.getInteger("flotilla.megabytes", 300);
     private static final int ROW_BYTES = 4096;
     private static final long TIMEOUT_S = 300 + MEGABYTES;
+    private static final List<String> JAVA_OPTIONS = List.of("-Xmx256m", "-DFLOTILLA_LOG_LEVEL=INFO");
     private static final String INCOMPLETE_REGIONS = "SELECT COUNT(*) FROM FLOTILLA.REGIONS WHERE PENDING_PEERS <> ''"
             + " OR DOWN_PEERS <> '' OR CHAR_LENGTH(PEERS) - CHAR_LENGTH(REPLACE(PEERS, ',', '')) <> 2";
 
@@ -37,7 +38,7 @@ class LargeRegionTest {
 
     @Test
     void largeRegionIsCopiedOnceAndSpreadsOverFurtherNodes(@TempDir Path folder) throws Exception {
-        try (ClusterProcesses started = ClusterProcesses.start(folder, 3, List.of(), List.of("-Xmx256m"));
+        try (ClusterProcesses started = ClusterProcesses.start(folder, 3, List.of(), JAVA_OPTIONS);
                 TpcbLoad load = new TpcbLoad(started.url("bank;LOCK_TIMEOUT=20000"), acknowledged, 1, 1);
                 Connection connection = load.connection();
                 Statement statement = connection.createStatement()) {
@@ -88,9 +89,10 @@ class LargeRegionTest {
         await("it has caught up", INCOMPLETE_REGIONS, "0");
         List<String> transfers = cluster.logs()
                 .lines()
-                .filter(line -> line.contains("Receiving a snapshot"))
+                .filter(line -> line.contains("snapshot of Region"))
                 .toList();
-        assertEquals(1, transfers.size(), transfers::toString);
+        transfers.forEach(System.out::println);
+        assertEquals(2, transfers.size(), "one start and one end");
         assertEquals("EQUAL", value("SELECT VERDICT FROM FLOTILLA_CHECK_REGION(1)"));
     }
 

@@ -226,6 +226,32 @@ class LeaderPlacementTest {
         assertGatheredAt(home());
     }
 
+    @Test
+    void largeRegionIsSplitWhileItsLeaderIsSaturatedAndMergedAfterwards() {
+        open(3, StoreRole.SERVER, 1);
+        cluster.done(cluster.admin()
+                .set(PlacementSettings.newBuilder()
+                        .setSpreadRegionBytes(64 << 10)
+                        .setMergeAfterMs(5000)
+                        .build()));
+        Transaction load = cluster.client.begin(false);
+        IntStream.range(0, 250).forEach(row -> load.put(RoleCluster.key(row), new byte[500]));
+        cluster.done(load.commit());
+        readAndWrite(3);
+        assertEquals(1, cluster.regions().size());
+
+        cluster.nodes.forEach(node ->
+                node.processorPercent = () -> leaders(node) == node.peers().size() ? 100 : 30);
+        readAndWrite(20);
+        assertTrue(cluster.nodes.stream().filter(node -> leaders(node) > 0).count() > 1);
+
+        cluster.nodes.forEach(node -> node.processorPercent = () -> 30);
+        cluster.await("one Region", () -> {
+            cluster.run(1000);
+            return cluster.regions().size() == 1;
+        });
+    }
+
     private void readAndWrite(int seconds) {
         for (int i = 0; i < seconds; i++) {
             CompletableFuture<?>[] reads = IntStream.range(0, 250)

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.host;
 
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayDeque;
@@ -175,6 +176,8 @@ public final class IncomingSnapshots {
         private final String name;
         private final KvStore.Collection rows;
         private final SnapshotChunkSize chunkSize;
+        private final long beganNs = clock.nanoTime();
+        private long receivedBytes;
         private int family;
         private ByteString from = ByteString.EMPTY;
         private int failures;
@@ -324,10 +327,16 @@ public final class IncomingSnapshots {
 
         private void taken(SnapshotChunkResponse chunk, long bytes, boolean last) {
             budgetBytes -= bytes;
+            receivedBytes += bytes;
             failures = 0;
             if (last && !dropped) {
                 drop();
                 rows.close();
+                LOG.info(
+                        "Received the snapshot of Region {}: {} MB in {} s",
+                        offer.regionId(),
+                        receivedBytes >> 20,
+                        TimeUnit.NANOSECONDS.toSeconds(clock.nanoTime() - beganNs));
                 listener.arrived(new Arrived(offer, name));
                 return;
             }
