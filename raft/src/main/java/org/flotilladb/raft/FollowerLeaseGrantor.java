@@ -18,7 +18,7 @@ final class FollowerLeaseGrantor {
 
     private final NodeState node;
     private final TreeMap<Long, Holder> holders = new TreeMap<>();
-    private final TreeMap<Long, ReplicaLease> requests = new TreeMap<>();
+    private final TreeMap<Long, Request> requests = new TreeMap<>();
     /**
      * The newest request of each replica that was granted or released. Delayed messages about it or older requests are
      * ignored.
@@ -36,6 +36,9 @@ final class FollowerLeaseGrantor {
 
     /** Whether an early heartbeat of this round has already tried to renew the leader's own lease. */
     private boolean isRenewing;
+
+    /** @param receivedNs the replica has sent the request, and begins to count its lease, before this time */
+    private record Request(ReplicaLease message, long receivedNs) {}
 
     private static final class Holder {
         final long incarnation;
@@ -151,8 +154,8 @@ final class FollowerLeaseGrantor {
         if (timeoutsWithoutGrants > 0) {
             return holder == null ? null : ReplicaLease.of(Kind.TAKE_BACK, holder.incarnation, holder.number);
         }
-        ReplicaLease request = requests.remove(to.id());
-        if (request == null || !canGrant(to)) {
+        Request received = requests.remove(to.id());
+        if (received == null || !canGrant(to)) {
             return null;
         }
         long leaseUntilNs = node.leaderLease.leaseUntilNs();
@@ -160,14 +163,14 @@ final class FollowerLeaseGrantor {
             return null;
         }
         // A replica lease ends with the leader's own lease. The lease of a single voter has no end. There the limit is
-        // the
-        // length of a leader lease, which ends before this peer may vote after a restart.
-        long leftNs = leaseUntilNs == Long.MAX_VALUE ? Long.MAX_VALUE : leaseUntilNs - node.nowNs;
+        // the length of a leader lease, which ends before this peer may vote after a restart.
+        long leftNs = leaseUntilNs == Long.MAX_VALUE ? Long.MAX_VALUE : leaseUntilNs - received.receivedNs;
         long durationNs = Math.min(leftNs, node.leaderLease.leaseNs());
         if (durationNs <= 0) {
             return null;
         }
-        long untilNs = node.nowNs + node.leaderLease.maxDurationNs(durationNs);
+        long untilNs = received.receivedNs + node.leaderLease.maxDurationNs(durationNs);
+        ReplicaLease request = received.message;
         if (holder == null || holder.incarnation != request.incarnation()) {
             Holder next = new Holder(request.incarnation());
             // The earlier incarnation of the replica has ended. Its lease still counts until it expires, because a
@@ -201,7 +204,7 @@ final class FollowerLeaseGrantor {
         if (message.kind() == Kind.ASK) {
             // A delayed request must not replace a newer one: a release ends all leases up to the number that it names.
             if (last == null || last.incarnation() != message.incarnation() || last.number() < message.number()) {
-                requests.put(from, message);
+                requests.put(from, new Request(message, node.nowNs));
             }
         } else if (message.kind() == Kind.GIVE_BACK) {
             markHandled(from, message);
@@ -218,8 +221,10 @@ final class FollowerLeaseGrantor {
         if (last == null || last.incarnation() != upTo.incarnation() || last.number() < upTo.number()) {
             handledRequests.put(from, upTo);
         }
-        ReplicaLease request = requests.get(from);
-        if (request != null && request.incarnation() == upTo.incarnation() && request.number() <= upTo.number()) {
+        Request request = requests.get(from);
+        if (request != null
+                && request.message.incarnation() == upTo.incarnation()
+                && request.message.number() <= upTo.number()) {
             requests.remove(from);
         }
     }

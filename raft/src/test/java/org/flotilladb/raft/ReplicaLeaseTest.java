@@ -98,6 +98,14 @@ class ReplicaLeaseTest {
     }
 
     @Test
+    void renewalLosesNoTimeWhileItsRequestWaitsForTheHeartbeat() {
+        RaftTestGroup group = withHolder();
+        long leaderUntilNs = group.node(1).leaseUntilNs();
+        group.tick();
+        assertEquals(leaderUntilNs - RaftTestGroup.MARGIN_NS, group.node(3).replicaLeaseUntilNs());
+    }
+
+    @Test
     void leaseOfLearnerEndsBeforeLeaderLease() {
         RaftTestGroup group =
                 ledByPeer1(ConfState.of(java.util.List.of(1L, 2L, 3L), java.util.List.of(4L)), 4, builder -> {});
