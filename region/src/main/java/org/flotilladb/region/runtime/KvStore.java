@@ -42,6 +42,15 @@ public interface KvStore extends KvReader, AutoCloseable {
     /** Frees what the store has kept for further reads. The writing thread calls it several times a second. */
     default void tick() {}
 
+    /** The memory outside the heap that is in use. */
+    record NativeMemory(long cacheBytes, long writeBufferBytes) {
+        public static final NativeMemory NONE = new NativeMemory(0, 0);
+    }
+
+    default NativeMemory nativeMemory() {
+        return NativeMemory.NONE;
+    }
+
     /** A new, empty batch. */
     KvBatch batch();
 

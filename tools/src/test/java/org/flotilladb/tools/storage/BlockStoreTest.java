@@ -210,7 +210,7 @@ class BlockStoreTest {
         rows.get(randomKey(random), KeySpan.ALL, readTs, bypass);
         KeySpan span = random.nextInt(3) == 0 ? KeySpan.ALL : KeySpan.of(randomKey(random), randomKey(random));
         int limit = 1 + random.nextInt(random.nextBoolean() ? 3 : 100);
-        Page page = rows.scan(span, random.nextBoolean(), limit, 1 + random.nextInt(3000), readTs, bypass);
+        Page page = rows.scan(span, KeySpan.ALL, random.nextBoolean(), limit, 1 + random.nextInt(3000), readTs, bypass);
         assertTrue(page.rows().size() <= limit);
         rows.scan(span, false, limit, LocalReads.ONLY_COUNT, readTs, bypass);
     }
@@ -420,7 +420,7 @@ class BlockStoreTest {
 
     /** Reads one page, whose limit is far below the rows of the span. */
     private static int count(RowSnapshot rows, KeySpan span) {
-        return rows.scan(span, false, 400, LocalReads.ONLY_COUNT, Long.MAX_VALUE, MvccReader.NO_BYPASS)
+        return rows.scan(span, false, 500, LocalReads.ONLY_COUNT, Long.MAX_VALUE, MvccReader.NO_BYPASS)
                 .rows()
                 .size();
     }
@@ -489,15 +489,87 @@ class BlockStoreTest {
     }
 
     @Test
-    void keyThatIsReadAgainIsLoadedWithoutRoom() {
+    void keyThatIsReadOftenIsLoadedWithoutRoom() {
         open(false, new BlockMemory(50 << 10));
         write(0, 2000, WriteRecord.put(1, VALUE));
         IntStream.range(0, 1000).forEach(number -> store.prefetch(key(number), KeySpan.ALL));
-        get(1500);
-        get(1500);
+        IntStream.range(0, 4).forEach(each -> get(1500));
         accesses = 0;
         assertArrayEquals(VALUE, get(1500));
         assertEquals(0, accesses);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"get", "scan", "commit"})
+    void fullCacheKeepsItsBlocksWhileOtherRowsAreUsedRarely(String use) {
+        open(false, new BlockMemory(1 << 20));
+        write(0, 12_000, WriteRecord.put(1, VALUE));
+        IntStream.range(0, 9000).forEach(this::get);
+        int before = cachedRows(9000);
+        for (int number = 10_000; number < 12_000; number += 4) {
+            switch (use) {
+                case "get" -> assertArrayEquals(get(number), get(number));
+                case "scan" -> assertEquals(2, scan(number, number + 2, false, 128));
+                default -> {
+                    store.prefetch(key(number), KeySpan.ALL);
+                    accesses = 0;
+                    store.newest(key(number));
+                    assertEquals(0, accesses);
+                    write(number, number + 1, WriteRecord.put(1, VALUE));
+                }
+            }
+        }
+        assertTrue(before > 7000 && cachedRows(9000) > before - 200, before + " rows, then " + cachedRows(9000));
+    }
+
+    /** Loads none. */
+    private int cachedRows(int end) {
+        accesses = 0;
+        IntStream.range(0, end).forEach(number -> store.newest(key(number)));
+        return end - accesses;
+    }
+
+    @Test
+    void entriesOfAdjacentValuesShareTheirBlocks() {
+        open(false, new BlockMemory(1 << 20));
+        KvBatch batch = store.batch();
+        IntStream.range(0, 1024).forEach(each -> put(batch, entry(each / 4, each % 4), WriteRecord.put(1, key(each))));
+        store.write(batch);
+        for (int value = 0; value < 256; value++) {
+            // Passes all values, in another order.
+            int next = value * 37 % 256;
+            KeySpan span = new KeySpan(key(next), key(next + 1));
+            Page page = store.rows().scan(span, KeySpan.ALL, false, 128, 1 << 20, lastTs, MvccReader.NO_BYPASS);
+            assertArrayEquals(entry(next, 3), page.rows().get(3).key());
+        }
+        assertTrue(store.blockBytes() < 1024 * 50, store.blockBytes() + " bytes");
+    }
+
+    private static byte[] entry(int value, int row) {
+        return ByteBuffer.allocate(6).put(key(value)).put((byte) row).array();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 240, 250, 1000})
+    void rowsOfEachLengthOutlastManyChangesOfTheirBlock(int length) {
+        store = new BlockStore(
+                counted(KvStore.class, new MemoryKvStore(), false),
+                new BlockSettings(new BlockMemory(1 << 24), 64, 32 << 10, new BlockComparison(Assertions::fail)),
+                builds::add,
+                FailPoints.OFF);
+        Random random = new Random(SEED);
+        for (int step = 0; step < 400; step++) {
+            RowSnapshot before = store.rows();
+            byte[] key = Arrays.copyOf(key(random.nextInt(100)), 5 + random.nextInt(2) * length);
+            byte[] value = new byte[random.nextInt(16) + random.nextInt(2) * length];
+            random.nextBytes(value);
+            KvBatch batch = store.batch();
+            put(batch, key, step % 5 == 4 ? WriteRecord.lock(1) : WriteRecord.put(1, value));
+            store.write(batch);
+            store.newest(key);
+            read(step % 2 == 0 ? before : store.rows(), new KeySpan(key(0), key(100)), false, 128, 200);
+        }
+        assertTrue(store.blockBytes() > 0);
     }
 
     @ParameterizedTest

@@ -38,6 +38,12 @@ final class BlockCache {
 
     private static final int MISSED_KEYS_BITS = 14;
 
+    /**
+     * A key is worth an eviction if it was missing so often a short time before. Once would also happen by chance, and single keys
+     * would then replace the blocks, in which a row takes a quarter of the memory. One less than a power of two.
+     */
+    private static final int MIN_EARLIER_MISSES = 3;
+
     /** A block of neighbors costs about as much as so many seeks. */
     private static final int MIN_MISSED_NEIGHBORS = 7;
 
@@ -64,7 +70,10 @@ final class BlockCache {
     /** Whether the history was too short for the last load. */
     private boolean awaitsLoad;
 
-    /** The hashes of keys that were missing while there was no room. Races only change which keys are loaded. */
+    /**
+     * The hashes of keys that were missing while there was no room, with a count in their last bits.
+     * Races only change which keys are loaded.
+     */
     private int @Nullable [] missedKeys;
 
     /** The last key that was missing, and how many of its neighbors were missing just before. Races have the same effect. */
@@ -144,6 +153,13 @@ final class BlockCache {
         return span;
     }
 
+    /** The part of a span between the blocks on both sides of a missing key. */
+    KeySpan gapAround(byte[] key, KeySpan span) {
+        KeySpan before = gap(new KeySpan(span.start(), KeySpan.of(key).end()), true);
+        return new KeySpan(
+                before.start(), gap(new KeySpan(key, span.end()), false).end());
+    }
+
     /** Whether more blocks fit without an eviction. If not, the next tick looks for idle ones. */
     boolean hasRoom() {
         long maxBytes = settings.memory().shareBytes();
@@ -154,8 +170,8 @@ final class BlockCache {
         return hasRoom;
     }
 
-    /** Notes that a key is missing. Returns whether it was missing a short time before, and so is worth an eviction. */
-    boolean missesAgain(byte[] key) {
+    /** Notes that a key is missing. Returns whether it is worth an eviction. */
+    boolean missesOften(byte[] key) {
         int[] hashes = missedKeys;
         if (hashes == null) {
             hashes = new int[1 << MISSED_KEYS_BITS];
@@ -163,9 +179,9 @@ final class BlockCache {
         }
         int hash = (int) KeyFilter.hash(key);
         int at = hash * 0x9e3779b9 >>> (Integer.SIZE - MISSED_KEYS_BITS);
-        boolean isKnown = hashes[at] == hash;
-        hashes[at] = hash;
-        return isKnown;
+        int earlier = ((hashes[at] ^ hash) & ~MIN_EARLIER_MISSES) == 0 ? hashes[at] & MIN_EARLIER_MISSES : 0;
+        hashes[at] = (hash & ~MIN_EARLIER_MISSES) | Math.min(earlier + 1, MIN_EARLIER_MISSES);
+        return earlier == MIN_EARLIER_MISSES;
     }
 
     /** Notes that a key is missing. Returns whether a reader passes its table in key order, as a join or a MERGE often does. */
@@ -215,6 +231,15 @@ final class BlockCache {
             from = to;
         }
         evict();
+    }
+
+    /** Adds the block of one key until a commit has written it, so that it displaces no block that is read. */
+    synchronized void addForCommit(RowBlock block, long batch) {
+        add(List.of(block), batch);
+        BlockSlot slot = slots.below(block.span.start(), true);
+        if (slot != null && slot.block == block) {
+            slot.isForCommit = true;
+        }
     }
 
     private List<RowChange> changesSince(long batch, KeySpan span) {
@@ -271,7 +296,8 @@ final class BlockCache {
         RowBlock next = slot.block.after(changes);
         // Only the commit that inserts or deletes this key has needed it, such as that of an index entry.
         boolean wasForCommit = next.storedKeys() == 1 && slot.block.liveRows * next.liveRows == 0 && !slot.isUsed;
-        if (wasForCommit || !keeps(next)) {
+        boolean isCommitted = slot.isForCommit && changes.stream().anyMatch(change -> change.version() != null);
+        if (wasForCommit || isCommitted || !keeps(next)) {
             remove(slot);
             return;
         }
@@ -362,7 +388,7 @@ final class BlockCache {
         while (probation.sizeBytes + proven.sizeBytes > maxBytes) {
             boolean fromProbation = proven.oldest == null || probation.sizeBytes > maxBytes / PROBATION_SHARE;
             BlockSlot slot = Objects.requireNonNull(fromProbation ? probation.oldest : proven.oldest);
-            if (slot.isUsed && (fromProbation || secondChances-- > 0)) {
+            if (slot.isUsed && !slot.isForCommit && (fromProbation || secondChances-- > 0)) {
                 prove(slot);
             } else {
                 remove(slot);

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
+import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.MvccKeys;
@@ -53,6 +54,27 @@ final class BlockLoader {
         }
         return RowBlock.of(covered, new RowBlock.Horizon(batch, 0, 0), loader.rows)
                 .after(locks);
+    }
+
+    /** Like {@link #load} for one key. It needs no cursor, so the filters of the data store can spare it most files. */
+    static RowBlock loadKey(KvReader stored, long batch, byte[] key) {
+        byte[] prefix = MvccKeys.prefix(key);
+        byte[] end = MvccKeys.prefixEnd(prefix);
+        List<RowChange> found = new ArrayList<>();
+        Pair version = stored.first(Family.WRITE, prefix, end);
+        while (version != null) {
+            long commitTs = MvccKeys.commitTs(version.key());
+            found.add(new RowChange(0, key, commitTs, version.value(), false));
+            version = WriteRecord.isLock(version.value())
+                    ? stored.first(
+                            Family.WRITE, MvccKeys.write(key, WriteRecord.changedTs(version.value(), commitTs)), end)
+                    : null;
+        }
+        if (stored.get(Family.LOCK, prefix) != null) {
+            found.add(new RowChange(0, key, 0, null, true));
+        }
+        return RowBlock.of(KeySpan.of(key), new RowBlock.Horizon(batch, 0, 0), List.of())
+                .after(found);
     }
 
     private KeySpan readFirst(KeySpan span, byte[] lower, int maxKeys) {
@@ -123,12 +145,6 @@ final class BlockLoader {
     private static List<RowChange> locks(KvReader stored, KeySpan span, boolean reverse, int limit) {
         List<RowChange> found = new ArrayList<>();
         byte[] lower = MvccKeys.lowerBound(span.start());
-        if (span.isOneKey()) {
-            if (stored.get(Family.LOCK, lower) != null) {
-                found.add(new RowChange(0, span.start(), 0, null, true));
-            }
-            return found;
-        }
         try (KvCursor locks = stored.cursor(Family.LOCK, lower, MvccKeys.upperBound(span.end()))) {
             for (boolean more = reverse ? locks.seekBefore(null) : locks.seek(lower);
                     more && found.size() < limit;

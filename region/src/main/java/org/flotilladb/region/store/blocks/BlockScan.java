@@ -63,6 +63,9 @@ final class BlockScan {
     private boolean hasMetDeleted;
     private int lastLoadKeys;
 
+    /** Whether the first missing keys of the page were often missing before; null until a load lacks room. */
+    private @Nullable Boolean isRepeated;
+
     /** The blocks with few live rows that the scan has passed, in its order. */
     private final List<RowBlock> sparse = new ArrayList<>();
 
@@ -80,7 +83,9 @@ final class BlockScan {
         this.bypass = bypass;
     }
 
-    Page run() {
+    /** @param region the keys that may be loaded */
+    Page run(KeySpan region) {
+        boolean mayWiden = !reverse && !snapshot.store.isInMemory();
         while (rest != null) {
             if (onlyCounts && countBlocks(rest)) {
                 continue;
@@ -88,10 +93,16 @@ final class BlockScan {
             RowBlock block = reverse ? cache.atEnd(rest) : cache.at(rest.start());
             if (block != null) {
                 read(block, rest);
-            } else if (loads()) {
-                load(cache.gap(rest, reverse));
+            } else if (mayWiden) {
+                mayWiden = false;
+                loadNeighbors(rest, region);
             } else {
-                readWithoutBlocks(cache.gap(rest, reverse));
+                KeySpan gap = cache.gap(rest, reverse);
+                if (loads(gap)) {
+                    load(gap);
+                } else {
+                    readWithoutBlocks(gap);
+                }
             }
         }
         mergeSparse();
@@ -141,13 +152,40 @@ final class BlockScan {
         }
     }
 
-    /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */
-    private boolean loads() {
-        return hasMetDeleted || (!snapshot.store.isInMemory() && (reverse || keeps(limit)));
+    /**
+     * The entries of an index for one value are few, and a block of their own would take as much memory as they do. So they are loaded
+     * with those of the adjacent values.
+     */
+    private void loadNeighbors(KeySpan span, KeySpan region) {
+        if (span.start().length == 0 || !cache.hasRoom()) {
+            return;
+        }
+        int values = Math.max(2, settings.rows() / MAX_SMALL_LOAD_BLOCKS);
+        KeySpan near = BlockStore.neighbors(span.start(), values).within(region);
+        if (!near.endsBefore(span) && (span.startsAfter(near) || span.endsBefore(near))) {
+            KeySpan missing = cache.gapAround(span.start(), near);
+            int maxKeys = MAX_SMALL_LOAD_BLOCKS * settings.rows();
+            RowBlock loaded = BlockLoader.load(snapshot.stored, snapshot.batch, missing, false, maxKeys);
+            cache.add(List.of(loaded), snapshot.batch);
+        }
     }
 
-    private boolean keeps(int loadedKeys) {
-        return loadedKeys <= MAX_SMALL_LOAD_BLOCKS * settings.rows() || cache.hasRoom();
+    /** A descending scan of the data store needs a seek for each row, so it is faster through blocks that are not kept. */
+    private boolean loads(KeySpan gap) {
+        return hasMetDeleted || (!snapshot.store.isInMemory() && (reverse || keeps(gap, limit)));
+    }
+
+    private boolean keeps(KeySpan gap, int loadedKeys) {
+        if (cache.hasRoom()) {
+            return true;
+        }
+        if (loadedKeys > MAX_SMALL_LOAD_BLOCKS * settings.rows()) {
+            return false;
+        }
+        if (isRepeated == null) {
+            isRepeated = cache.missesOften(reverse && gap.end() != null ? gap.end() : gap.start());
+        }
+        return isRepeated || hasMetDeleted;
     }
 
     private void load(KeySpan gap) {
@@ -155,7 +193,7 @@ final class BlockScan {
         lastLoadKeys =
                 Math.max(Math.max(settings.rows(), grownKeys), Math.min(limit - rows.size(), MvccReader.MAX_KEYS));
         RowBlock loaded = BlockLoader.load(snapshot.stored, snapshot.batch, gap, reverse, lastLoadKeys);
-        boolean isKept = keeps(lastLoadKeys);
+        boolean isKept = keeps(gap, lastLoadKeys);
         List<RowBlock> blocks =
                 isKept || loaded.liveRows < loaded.size() / 2 ? loaded.split(settings) : List.of(loaded);
         if (isKept) {

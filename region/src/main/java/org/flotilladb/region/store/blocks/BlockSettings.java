@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The sizes of the blocks of rows.
  *
  * @param rows the rows of a new block, a power of two up to 256. Writes let a block grow to twice as many
- * @param sizeBytes the same for its size. Each write of a row copies its block
+ * @param sizeBytes the same for its size.
  * @param observer null outside of tests
  */
 public record BlockSettings(
@@ -21,7 +21,7 @@ public record BlockSettings(
     }
 
     public static BlockSettings of(BlockMemory memory) {
-        return new BlockSettings(memory, 64, 6 << 10, null);
+        return new BlockSettings(memory, 64, 8 << 10, null);
     }
 
     /** From this length on, a run of deleted keys is worth a record: a scan of it takes milliseconds. */

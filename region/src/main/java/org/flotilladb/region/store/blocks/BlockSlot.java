@@ -19,6 +19,9 @@ final class BlockSlot {
 
     int usedTick;
 
+    /** Whether the block ends with the next version of its key. */
+    boolean isForCommit;
+
     @Nullable
     SlotQueue queue;
 

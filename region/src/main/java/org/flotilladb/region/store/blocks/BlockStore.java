@@ -123,36 +123,50 @@ public final class BlockStore implements KvStore {
      * @param region the keys that may be read with this one
      */
     public void prefetch(byte[] key, KeySpan region) {
-        if (cache.at(key) == null && !filters.lacks(key, visibleBatch)) {
-            load(key, cache.hasRoom(), region, stored, visibleBatch);
+        long batch = visibleBatch;
+        if (cache.at(key) != null || filters.lacks(key, batch)) {
+            return;
+        }
+        boolean hasRoom = cache.hasRoom();
+        if (hasRoom || cache.missesOften(key)) {
+            load(key, hasRoom, region, stored, batch);
+        } else {
+            cache.addForCommit(noted(key, BlockLoader.loadKey(stored, batch, key)), batch);
         }
     }
 
-    /** The neighbors of a key differ from it only in their last bits. */
     RowBlock load(byte[] key, boolean withNeighbors, KeySpan region, KvReader rows, long batch) {
         RowBlock block = null;
         if (key.length > 0 && withNeighbors) {
-            KeySpan near = neighbors(key).within(region);
-            KeySpan after = cache.gap(new KeySpan(key, near.end()), false);
-            KeySpan before = cache.gap(new KeySpan(near.start(), KeySpan.of(key).end()), true);
-            block = BlockLoader.load(rows, batch, new KeySpan(before.start(), after.end()), false, settings.rows());
+            KeySpan missing =
+                    cache.gapAround(key, neighbors(key, settings.rows()).within(region));
+            block = BlockLoader.load(rows, batch, missing, false, settings.rows());
         }
         if (block == null || !block.span.contains(key)) {
-            block = BlockLoader.load(rows, batch, KeySpan.of(key), false, 1);
+            block = BlockLoader.loadKey(rows, batch, key);
         }
         cache.add(List.of(block), batch);
-        if (block.find(key) < 0) {
-            filters.missed(key);
-        }
-        return block;
+        return noted(key, block);
     }
 
-    /** A narrow span, so that the search cannot pass many deletion markers of other keys. */
-    private KeySpan neighbors(byte[] key) {
+    private RowBlock noted(byte[] key, RowBlock loaded) {
+        if (loaded.find(key) < 0) {
+            filters.missed(key);
+        }
+        return loaded;
+    }
+
+    /**
+     * The keys that differ from this one only in their last bits, and those that begin with them. The span is narrow, so that a search
+     * cannot pass many deletion markers of other keys.
+     *
+     * @param count a power of two up to 256
+     */
+    static KeySpan neighbors(byte[] key, int count) {
         byte[] first = key.clone();
-        first[key.length - 1] &= (byte) -settings.rows();
+        first[key.length - 1] &= (byte) -count;
         byte[] end = key.clone();
-        end[key.length - 1] |= (byte) (settings.rows() - 1);
+        end[key.length - 1] |= (byte) (count - 1);
         for (int at = key.length - 1; at >= 0; at--) {
             if (++end[at] != 0) {
                 return new KeySpan(first, end);
@@ -191,6 +205,10 @@ public final class BlockStore implements KvStore {
     /** The heap that the blocks take. */
     public long blockBytes() {
         return cache.sizeBytes();
+    }
+
+    public long maxBlockBytes() {
+        return settings.memory().shareBytes();
     }
 
     /** The heap that the bloom filters take. */
@@ -329,6 +347,11 @@ public final class BlockStore implements KvStore {
     @Override
     public boolean isInMemory() {
         return stored.isInMemory();
+    }
+
+    @Override
+    public NativeMemory nativeMemory() {
+        return stored.nativeMemory();
     }
 
     @Override

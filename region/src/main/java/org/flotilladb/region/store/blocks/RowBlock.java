@@ -1,8 +1,5 @@
 package org.flotilladb.region.store.blocks;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -11,19 +8,14 @@ import org.flotilladb.region.store.mvcc.WriteRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest version of each key of a span, in one array. Deleted keys stay until {@link #merge} purges them. Immutable.
+ * The newest version of each key of a span, as {@link PackedRow}s. Deleted keys stay until {@link #merge} purges them. Immutable.
  *
- * <p>A row consists of: 1 if it is locked, the length of its lock version, its commit timestamp, the length of its key,
- * the key, the version, and the lock version with its timestamp in front.
+ * <p>A changed block shares the array of its predecessor, and has the changed rows in a second one. The garbage collector would
+ * otherwise have to move a whole block for each write, and the JVM would answer that with a larger heap.
  */
 final class RowBlock {
-    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-
-    private static final int LOCK_VERSION_BYTES_AT = 1;
-    private static final int COMMIT_TS_AT = 2;
-    private static final int KEY_BYTES_AT = COMMIT_TS_AT + Long.BYTES;
-    private static final int KEY_AT = KEY_BYTES_AT + Integer.BYTES;
+    /** The second array has at most this share of the first one. Then both are joined. */
+    private static final int CHANGED_SHARE = 8;
 
     /** This object, the headers of its arrays, and its place in the {@link BlockCache}. */
     private static final int OVERHEAD_BYTES = 336;
@@ -46,17 +38,16 @@ final class RowBlock {
     final int liveBytes;
 
     private final byte[] data;
+    private final byte[] changed;
 
     /**
-     * For each row its offset and its head, then the end of the data. The head is the four bytes after the prefix that all
-     * keys of the span have. A search compares heads, and so avoids a cache miss for each key.
+     * For each row its offset and its head. The offsets of {@link #changed} follow those of {@link #data}. The head is the first four
+     * bytes of the packed key. A search compares heads, and so avoids a cache miss for each key.
      */
     private final int[] index;
 
+    /** All keys of the span begin with so many bytes of its start. */
     private final int prefixLength;
-
-    /** See {@link BlockRow#batch}. Null until a row changes. */
-    private final long @Nullable [] batches;
 
     /** The last commit timestamp of all rows, the purged ones too; -1 until a count needs it. */
     private volatile long newestTs = -1;
@@ -64,13 +55,12 @@ final class RowBlock {
     /** The same for their write batches, or the maximum if a row is locked. Written before {@link #newestTs}. */
     private long newestBatch;
 
-    private RowBlock(
-            KeySpan span, Horizon horizon, byte[] data, int[] index, long @Nullable [] batches, int rows, int bytes) {
+    private RowBlock(KeySpan span, Horizon horizon, byte[] data, byte[] changed, int[] index, int rows, int bytes) {
         this.span = span;
         this.horizon = horizon;
         this.data = data;
+        this.changed = changed;
         this.index = index;
-        this.batches = batches;
         this.prefixLength = prefixLength(span);
         this.liveRows = rows;
         this.liveBytes = bytes;
@@ -82,7 +72,7 @@ final class RowBlock {
 
     /** @param rows in ascending order */
     static RowBlock of(KeySpan span, Horizon horizon, List<BlockRow> rows) {
-        return new RowBlock(span, horizon, BlockRow.NONE, new int[1], null, 0, 0).with(rows);
+        return new RowBlock(span, horizon, BlockRow.NONE, BlockRow.NONE, new int[0], 0, 0).with(rows);
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------
@@ -102,11 +92,7 @@ final class RowBlock {
     }
 
     int heapBytes() {
-        return OVERHEAD_BYTES
-                + 2 * span.start().length
-                + data.length
-                + index.length * Integer.BYTES
-                + (batches == null ? 0 : batches.length * Long.BYTES);
+        return OVERHEAD_BYTES + 2 * span.start().length + data.length + changed.length + index.length * Integer.BYTES;
     }
 
     /** The position of a key of the span, as in {@link Arrays#binarySearch(int[], int)}. */
@@ -118,7 +104,10 @@ final class RowBlock {
             int middle = (low + high) >>> 1;
             int order = Integer.compareUnsigned(index[2 * middle + 1], head);
             if (order == 0) {
-                order = Arrays.compareUnsigned(data, offset(middle) + KEY_AT, keyEnd(middle), key, 0, key.length);
+                byte[] bytes = array(middle);
+                int at = offset(middle);
+                order = Arrays.compareUnsigned(
+                        bytes, PackedRow.keyAt(bytes, at), PackedRow.keyEnd(bytes, at), key, prefixLength, key.length);
             }
             if (order == 0) {
                 return middle;
@@ -150,7 +139,7 @@ final class RowBlock {
 
     /** Whether a row has no lock, and is the one that a reader of this write batch and timestamp finds in the data store. */
     boolean isCurrent(int row, long batch, long readTs) {
-        return !isLocked(row) && commitTs(row) <= readTs && (batches == null || batches[row] <= batch);
+        return !isLocked(row) && commitTs(row) <= readTs && batch(row) <= batch;
     }
 
     /** Whether a reader of this write batch and timestamp finds exactly the {@link #liveRows} in the data store. */
@@ -161,7 +150,7 @@ final class RowBlock {
             lastTs = horizon.purgedTs;
             for (int row = 0; row < size(); row++) {
                 lastTs = Math.max(lastTs, commitTs(row));
-                lastBatch = Math.max(lastBatch, isLocked(row) ? Long.MAX_VALUE : batches == null ? 0 : batches[row]);
+                lastBatch = Math.max(lastBatch, isLocked(row) ? Long.MAX_VALUE : batch(row));
             }
             newestBatch = lastBatch;
             newestTs = lastTs;
@@ -180,62 +169,63 @@ final class RowBlock {
     }
 
     boolean hasValue(int row) {
-        int at = keyEnd(row);
-        return at < versionEnd(row) && !WriteRecord.isDelete(data, at);
+        byte[] bytes = array(row);
+        int versionAt = PackedRow.keyEnd(bytes, offset(row));
+        return versionAt < PackedRow.versionEnd(bytes, offset(row)) && !WriteRecord.isDelete(bytes, versionAt);
     }
 
     byte[] key(int row) {
-        return Arrays.copyOfRange(data, offset(row) + KEY_AT, keyEnd(row));
+        byte[] bytes = array(row);
+        int from = PackedRow.keyAt(bytes, offset(row));
+        int length = PackedRow.keyEnd(bytes, offset(row)) - from;
+        byte[] key = Arrays.copyOf(span.start(), prefixLength + length);
+        System.arraycopy(bytes, from, key, prefixLength, length);
+        return key;
     }
 
     /** The value of a row that has one; null if it is too large for its version. */
     byte @Nullable [] inlineValue(int row) {
-        return WriteRecord.inlineValue(data, keyEnd(row), versionEnd(row));
+        byte[] bytes = array(row);
+        int at = offset(row);
+        return WriteRecord.inlineValue(bytes, PackedRow.keyEnd(bytes, at), PackedRow.versionEnd(bytes, at));
     }
 
     byte[] version(int row) {
-        return Arrays.copyOfRange(data, keyEnd(row), versionEnd(row));
+        return PackedRow.version(array(row), offset(row));
     }
 
     BlockRow row(int row) {
-        int lockAt = versionEnd(row);
-        int end = offset(row + 1);
-        return new BlockRow(
-                key(row),
-                commitTs(row),
-                version(row),
-                lockAt == end ? 0 : (long) LONGS.get(data, lockAt),
-                lockAt == end ? BlockRow.NONE : Arrays.copyOfRange(data, lockAt + Long.BYTES, end),
-                isLocked(row),
-                batches == null ? 0 : batches[row]);
+        return PackedRow.read(key(row), array(row), offset(row));
+    }
+
+    private byte[] array(int row) {
+        return index[2 * row] < data.length ? data : changed;
     }
 
     private int offset(int row) {
-        return index[2 * row];
-    }
-
-    private int keyEnd(int row) {
-        return offset(row) + KEY_AT + (int) INTS.get(data, offset(row) + KEY_BYTES_AT);
-    }
-
-    private int versionEnd(int row) {
-        return offset(row + 1) - data[offset(row) + LOCK_VERSION_BYTES_AT];
+        int at = index[2 * row];
+        return at < data.length ? at : at - data.length;
     }
 
     private long commitTs(int row) {
-        return (long) LONGS.get(data, offset(row) + COMMIT_TS_AT);
+        return PackedRow.commitTs(array(row), offset(row));
+    }
+
+    private long batch(int row) {
+        return PackedRow.batch(array(row), offset(row));
     }
 
     private boolean isLocked(int row) {
-        return data[offset(row)] != 0;
+        return PackedRow.isLocked(array(row), offset(row));
     }
 
     private boolean isLive(int row) {
         return isLocked(row) || hasValue(row);
     }
 
+    /** With the whole key, so that the size does not depend on the block. */
     private int sizeBytes(int row) {
-        return offset(row + 1) - offset(row);
+        return prefixLength + PackedRow.sizeBytes(array(row), offset(row));
     }
 
     // ---- changes ---------------------------------------------------------------------------------------------------
@@ -259,101 +249,59 @@ final class RowBlock {
     private RowBlock with(List<BlockRow> rows) {
         int[] positions = new int[rows.size()];
         int count = size();
-        int bytes = data.length;
+        int changedBytes = changed.length;
         int live = liveRows;
         int bytesOfLive = liveBytes;
-        boolean hasBatches = batches != null;
         for (int i = 0; i < positions.length; i++) {
             BlockRow row = rows.get(i);
             int at = find(row.key());
+            int rowBytes = PackedRow.sizeBytes(row, prefixLength);
             positions[i] = at;
             count += at < 0 ? 1 : 0;
-            bytes += sizeBytes(row) - (at < 0 ? 0 : sizeBytes(at));
-            hasBatches |= row.batch() != 0;
+            changedBytes += rowBytes;
             if (at >= 0 && isLive(at)) {
                 live--;
                 bytesOfLive -= sizeBytes(at);
             }
             if (row.isLocked() || (row.version().length > 0 && !WriteRecord.isDelete(row.version()))) {
                 live++;
-                bytesOfLive += sizeBytes(row);
+                bytesOfLive += prefixLength + rowBytes;
             }
         }
-        long[] nextBatches = hasBatches ? new long[count] : null;
-        RowBlock next =
-                new RowBlock(span, horizon, new byte[bytes], new int[2 * count + 1], nextBatches, live, bytesOfLive);
+        byte[] nextChanged = Arrays.copyOf(changed, changedBytes);
+        int[] nextIndex = new int[2 * count];
         int from = 0;
         int filled = 0;
-        for (int i = 0; i < positions.length; i++) {
+        for (int i = 0, end = changed.length; i < positions.length; i++) {
+            BlockRow row = rows.get(i);
             int to = positions[i] < 0 ? ~positions[i] : positions[i];
-            next.copy(filled, this, from, to);
-            filled += to - from;
-            next.put(filled++, rows.get(i));
+            System.arraycopy(index, 2 * from, nextIndex, filled, 2 * (to - from));
+            filled += 2 * (to - from);
+            nextIndex[filled++] = data.length + end;
+            nextIndex[filled++] = head(row.key(), prefixLength, row.key().length);
+            end = PackedRow.write(row, prefixLength, nextChanged, end);
             from = positions[i] < 0 ? to : to + 1;
         }
-        next.copy(filled, this, from, size());
-        return next;
-    }
-
-    private static int sizeBytes(BlockRow row) {
-        return KEY_AT + row.key().length + row.version().length + lockVersionBytes(row);
-    }
-
-    private static int lockVersionBytes(BlockRow row) {
-        return row.lockVersion().length == 0 ? 0 : Long.BYTES + row.lockVersion().length;
-    }
-
-    /** Fills the next row of a new block. */
-    private void put(int position, BlockRow row) {
-        int at = offset(position);
-        byte[] key = row.key();
-        data[at] = (byte) (row.isLocked() ? 1 : 0);
-        data[at + LOCK_VERSION_BYTES_AT] = (byte) lockVersionBytes(row);
-        LONGS.set(data, at + COMMIT_TS_AT, row.commitTs());
-        INTS.set(data, at + KEY_BYTES_AT, key.length);
-        at = append(row.version(), append(key, at + KEY_AT));
-        if (row.lockVersion().length > 0) {
-            LONGS.set(data, at, row.lockTs());
-            at = append(row.lockVersion(), at + Long.BYTES);
+        System.arraycopy(index, 2 * from, nextIndex, filled, 2 * (size() - from));
+        if (size() == 0) {
+            return new RowBlock(span, horizon, nextChanged, BlockRow.NONE, nextIndex, live, bytesOfLive);
         }
-        index[2 * position + 1] = head(key, prefixLength, key.length);
-        index[2 * position + 2] = at;
-        if (batches != null) {
-            batches[position] = row.batch();
-        }
-    }
-
-    private int append(byte[] bytes, int at) {
-        System.arraycopy(bytes, 0, data, at, bytes.length);
-        return at + bytes.length;
-    }
-
-    /** Fills the next rows of a new block with those of another one. */
-    private void copy(int position, RowBlock source, int from, int to) {
-        int shift = offset(position) - source.offset(from);
-        System.arraycopy(
-                source.data, source.offset(from), data, offset(position), source.offset(to) - source.offset(from));
-        for (int row = from, at = 2 * position; row < to; row++, at += 2) {
-            index[at + 1] = prefixLength == source.prefixLength
-                    ? source.index[2 * row + 1]
-                    : head(source.data, source.offset(row) + KEY_AT + prefixLength, source.keyEnd(row));
-            index[at + 2] = source.offset(row + 1) + shift;
-        }
-        if (batches != null && source.batches != null) {
-            System.arraycopy(source.batches, from, batches, position, to - from);
-        }
+        RowBlock next = new RowBlock(span, horizon, data, nextChanged, nextIndex, live, bytesOfLive);
+        return changedBytes <= data.length / CHANGED_SHARE ? next : next.part(span, 0, count);
     }
 
     /** This block, or its parts in ascending order if it has more than twice the size of a new one. */
     List<RowBlock> split(BlockSettings sizes) {
-        if (size() < 2 || sizes.fitOneBlock(size() / 2, data.length / 2)) {
+        if (size() < 2 || sizes.fitOneBlock(size() / 2, (data.length + (long) size() * prefixLength) / 2)) {
             return List.of(this);
         }
         List<RowBlock> parts = new ArrayList<>();
         byte[] start = span.start();
         for (int from = 0, to = 1; from < size(); from = to++) {
-            while (to < size() && sizes.fitOneBlock(to + 1L - from, (long) offset(to + 1) - offset(from))) {
-                to++;
+            for (long bytes = sizeBytes(from);
+                    to < size() && sizes.fitOneBlock(to + 1L - from, bytes + sizeBytes(to));
+                    to++) {
+                bytes += sizeBytes(to);
             }
             byte[] end = to < size() ? key(to) : span.end();
             parts.add(part(new KeySpan(start, end), from, to));
@@ -362,23 +310,30 @@ final class RowBlock {
         return parts;
     }
 
+    /** Copies some rows to one array. */
     private RowBlock part(KeySpan keys, int from, int to) {
+        int partPrefixLength = prefixLength(keys);
         int live = 0;
         int bytesOfLive = 0;
+        int partBytes = 0;
         for (int row = from; row < to; row++) {
-            live += isLive(row) ? 1 : 0;
-            bytesOfLive += isLive(row) ? sizeBytes(row) : 0;
+            int rowBytes = sizeBytes(row);
+            partBytes += rowBytes - partPrefixLength;
+            if (isLive(row)) {
+                live++;
+                bytesOfLive += rowBytes;
+            }
         }
-        RowBlock part = new RowBlock(
-                keys,
-                new Horizon(horizon.batch, horizon.purgedTs, horizon.purgedKeys * (to - from) / size()),
-                new byte[offset(to) - offset(from)],
-                new int[2 * (to - from) + 1],
-                batches == null ? null : new long[to - from],
-                live,
-                bytesOfLive);
-        part.copy(0, this, from, to);
-        return part;
+        byte[] bytes = new byte[partBytes];
+        int[] partIndex = new int[2 * (to - from)];
+        for (int row = from, at = 0; row < to; row++) {
+            int end = PackedRow.copy(array(row), offset(row), partPrefixLength - prefixLength, bytes, at);
+            partIndex[2 * (row - from)] = at;
+            partIndex[2 * (row - from) + 1] = head(bytes, PackedRow.keyAt(bytes, at), PackedRow.keyEnd(bytes, at));
+            at = end;
+        }
+        Horizon known = new Horizon(horizon.batch, horizon.purgedTs, horizon.purgedKeys * (to - from) / size());
+        return new RowBlock(keys, known, bytes, BlockRow.NONE, partIndex, live, bytesOfLive);
     }
 
     /**

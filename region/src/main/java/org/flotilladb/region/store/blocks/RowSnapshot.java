@@ -47,7 +47,7 @@ public final class RowSnapshot implements AutoCloseable {
                 return observed(key, readTs, bypass, Read.ABSENT);
             }
             boolean wantsNeighbors = store.cache.hasRoom() || store.cache.missesInOrder(key);
-            if (!wantsNeighbors && !store.cache.missesAgain(key)) {
+            if (!wantsNeighbors && !store.cache.missesOften(key)) {
                 return seek(key, readTs, bypass);
             }
             block = store.load(key, wantsNeighbors, region, stored, batch);
@@ -86,9 +86,15 @@ public final class RowSnapshot implements AutoCloseable {
         return read;
     }
 
-    /** See {@link MvccReader#scan}. The page may end at another key. */
+    /** See {@link MvccReader#scan}. The page may end at another key. Loads no key outside of the span. */
     public Page scan(KeySpan span, boolean reverse, int limit, int maxBytes, long readTs, long[] bypass) {
-        Page page = new BlockScan(this, span, reverse, limit, maxBytes, readTs, bypass).run();
+        return scan(span, span, reverse, limit, maxBytes, readTs, bypass);
+    }
+
+    /** @param region the keys that may be read with those of the span */
+    public Page scan(
+            KeySpan span, KeySpan region, boolean reverse, int limit, int maxBytes, long readTs, long[] bypass) {
+        Page page = new BlockScan(this, span, reverse, limit, maxBytes, readTs, bypass).run(region);
         if (store.settings.observer() != null) {
             store.settings.observer().scanned(stored, span, reverse, readTs, bypass, page);
         }

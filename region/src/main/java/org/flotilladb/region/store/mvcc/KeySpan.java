@@ -15,13 +15,6 @@ public record KeySpan(byte[] start, byte[] end) {
         return new KeySpan(key, Arrays.copyOf(key, key.length + 1));
     }
 
-    public boolean isOneKey() {
-        return end != null
-                && end.length == start.length + 1
-                && end[start.length] == 0
-                && Arrays.mismatch(start, end) == start.length;
-    }
-
     public boolean contains(byte[] key) {
         return Arrays.compareUnsigned(start, key) <= 0 && endsAfter(key);
     }

@@ -94,7 +94,8 @@ final class ReadMoment implements AutoCloseable {
     Page scan(ReadState state, KeySpan part, KeySpan span, boolean reverse, int limit, int maxBytes, long readTs) {
         Page page;
         try {
-            page = Objects.requireNonNull(rows).scan(part, reverse, limit, maxBytes, readTs, MvccReader.NO_BYPASS);
+            page = Objects.requireNonNull(rows)
+                    .scan(part, state.keys(), reverse, limit, maxBytes, readTs, MvccReader.NO_BYPASS);
         } catch (StorageException e) {
             store.report(state, e);
             return Page.NOT_SERVED;
