@@ -7,6 +7,7 @@ package org.flotilladb.base;
 public enum Optimization {
     LATE_TIMESTAMPS,
     KEY_FILTERS,
+    PREFIX_FILTERS,
     EARLY_VALUES,
     LATER_LOCKS,
     BULK_COMMIT,

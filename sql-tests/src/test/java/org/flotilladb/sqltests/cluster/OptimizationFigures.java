@@ -95,6 +95,27 @@ class OptimizationFigures {
         compare(Optimization.KEY_FILTERS, file, "INSERT INTO scattered VALUES (?)", 1000, random::nextLong);
     }
 
+    @Test
+    void measureRowsThatMissTheRowCache() throws Exception {
+        String address = ReservedPorts.address();
+        Connection node = open("jdbc:flotilla:node:" + folder.resolve("node") + ";LISTEN=" + address + ";PEERS="
+                + address + ";ROW_CACHE_BYTES=1048576;MAX_MEMORY_BYTES=67108864");
+        int rows = 20_000 * SECONDS;
+        execute(
+                node,
+                "CREATE TABLE t (id INT PRIMARY KEY, n INT, name VARCHAR) AS SELECT x, 0, REPEAT('x', 80) FROM SYSTEM_RANGE(1, "
+                        + rows + ")");
+        for (int round = 0; round < 3; round++) {
+            execute(node, "UPDATE t SET n = n + 1 WHERE MOD(id, 20) = " + round);
+        }
+        compare(
+                Optimization.PREFIX_FILTERS,
+                node,
+                "SELECT n FROM t WHERE id = ?",
+                1,
+                () -> random.nextInt(1, rows + 1));
+    }
+
     private void startCluster(boolean... isDistant) throws Exception {
         List<String> listens = ReservedPorts.addresses(3);
         List<String> links = new ArrayList<>();

@@ -19,7 +19,8 @@ import org.rocksdb.RocksDBException;
 
 /**
  * Compacts the ranges of {@link RocksKvStore} in which rows were deleted. RocksDB removes rows only when it merges their
- * files, and only later writes make it do that. An idle node and a full disk have none.
+ * files, and only later writes make it do that. An idle node and a full disk have none. For the same reason it
+ * flushes the write buffers when the writes have paused, which frees their memory and the write-ahead log.
  */
 final class RocksCompactor implements DataCompactor {
     /** The size of a file, and of one step: the calling thread also has other work. */
@@ -27,6 +28,14 @@ final class RocksCompactor implements DataCompactor {
 
     /** Free space that a compaction leaves to the logs. */
     static final long SPARE_BYTES = 8L << 20;
+
+    /** The writes have paused if about ten seconds bring fewer bytes than this. */
+    private static final long PAUSE_BYTES = 256L << 10;
+
+    private static final int PAUSE_TICKS = 100;
+
+    /** Smaller files would cause more compactions than their flush is worth. */
+    private static final long MIN_FLUSH_BYTES = 8L << 20;
 
     private static final byte[] FIRST_KEY = {};
 
@@ -59,7 +68,14 @@ final class RocksCompactor implements DataCompactor {
     /** The sequence number at which garbage began to wait for older snapshots, or 0. */
     private long waitsSince;
 
-    private boolean flushed;
+    /** Only the writing thread uses these three. */
+    private int ticks;
+
+    private long recentBytes;
+    private long bytesSincePause;
+    private volatile boolean hasPaused;
+
+    private boolean flushed = true;
     /** Of the ranges that were chosen since the last flush. */
     private long garbageBytes;
 
@@ -76,19 +92,40 @@ final class RocksCompactor implements DataCompactor {
         hasNews = true;
     }
 
+    void noteWritten(long sizeBytes) {
+        recentBytes += sizeBytes;
+        bytesSincePause += sizeBytes;
+    }
+
+    void tick() {
+        if (++ticks % PAUSE_TICKS == 0) {
+            if (recentBytes < PAUSE_BYTES && bytesSincePause >= MIN_FLUSH_BYTES) {
+                bytesSincePause = 0;
+                hasPaused = true;
+            }
+            recentBytes = 0;
+        }
+    }
+
     @Override
     public boolean hasGarbage() {
-        return hasNews;
+        return hasNews || hasPaused;
     }
 
     @Override
     public boolean plan(boolean all) {
+        boolean wantsFlush = hasPaused;
+        hasPaused = false;
         hasNews = false;
         if (host.isDamaged.getAsBoolean()) {
             return false;
         }
         int slot = host.users.enter();
         try {
+            // A flush begins a new write-ahead log, which reserves its space before the old one ends.
+            if (wantsFlush && host.usableBytes.getAsLong() >= 4 * PART_BYTES) {
+                flushed = false;
+            }
             if (!all && isHeldBySnapshot()) {
                 hasNews = true;
                 return false;
@@ -104,12 +141,16 @@ final class RocksCompactor implements DataCompactor {
                 families.forEach(family -> parts.add(new Part(family, range.first(), range.last())));
                 flushed = false;
             }
-            return !parts.isEmpty();
+            return hasWork();
         } catch (RocksDBException e) {
             throw host.failed.apply(e);
         } finally {
             host.users.exit(slot);
         }
+    }
+
+    private boolean hasWork() {
+        return !flushed || !parts.isEmpty();
     }
 
     /** A compaction keeps the rows that an open snapshot can read. Later snapshots do not count, so that the wait ends. */
@@ -122,7 +163,7 @@ final class RocksCompactor implements DataCompactor {
 
     @Override
     public boolean compactPart() {
-        if (parts.isEmpty() || host.isDamaged.getAsBoolean()) {
+        if (!hasWork() || host.isDamaged.getAsBoolean()) {
             return false;
         }
         int slot = host.users.enter();
@@ -131,7 +172,7 @@ final class RocksCompactor implements DataCompactor {
                 flush();
                 flushed = true;
                 garbageBytes = 0;
-                return true;
+                return hasWork();
             }
             Part part = parts.peek();
             byte[] name = part.family.getName();

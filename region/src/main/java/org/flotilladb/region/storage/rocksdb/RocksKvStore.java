@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class RocksKvStore implements KvStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksKvStore.class);
     private static final Family[] FAMILIES = Family.values();
-    private static final long MAX_WAL_BYTES = 256L << 20;
+    private static final long MAX_WAL_BYTES = 128L << 20;
     private static final int WAL_SHARE_OF_DISK = 32;
     private static final long LOCK_FILE_BYTES = 2L << 20;
 
@@ -67,6 +67,7 @@ public final class RocksKvStore implements KvStore {
     /** Null if the database uses another environment. */
     private final Path files;
 
+    private final Cache cache;
     private final RocksDB db;
     private final Opening opening;
     private final ColumnFamilyHandle[] handles = new ColumnFamilyHandle[FAMILIES.length];
@@ -104,13 +105,14 @@ public final class RocksKvStore implements KvStore {
         files = env == null ? directory : null;
         users = new CloseGuard("data", where);
         collections = new SstStaging(directory.resolveSibling(directory.getFileName() + ".incoming"), env);
-        Cache cache = own(DataMemory.newCache(memory.totalBytes()));
+        cache = own(DataMemory.newCache(memory.totalBytes()));
         DBOptions options = own(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(3)
-                .setMaxTotalWalSize(maxWalBytes(files))
+                // A family with few writes would keep the log long after the rows in it have reached their files.
+                .setMaxTotalWalSize(Math.min(maxWalBytes(files), 2 * memory.writeBufferBytes()))
                 // Without stalls: an open cursor keeps its write buffers, so a writer could wait for its own cursor.
                 .setWriteBufferManager(own(new WriteBufferManager(memory.writeBufferBytes(), cache, false)))
                 .setMaxBackgroundJobs(2)
@@ -127,6 +129,7 @@ public final class RocksKvStore implements KvStore {
         for (Family family : FAMILIES) {
             BlockBasedTableConfig table = DataMemory.tablesIn(cache)
                     .setFilterPolicy(bloom)
+                    .setWholeKeyFiltering(family != Family.WRITE)
                     // A read of one row decompresses a block of each level. With 16 KB it takes twice as long.
                     // The filter answers most searches for a lock. A large commit reads its locks in their order.
                     .setBlockSize(family == Family.LOCK ? 32 << 10 : 4 << 10)
@@ -139,6 +142,9 @@ public final class RocksKvStore implements KvStore {
                     .setLevelCompactionDynamicLevelBytes(true)
                     .setDisableAutoCompactions(!compacts)
                     .setCompressionType(CompressionType.LZ4_COMPRESSION);
+            if (family == Family.WRITE) {
+                PrefixFilters.addTo(columns);
+            }
             if (family == Family.LOCK) {
                 // Each flush of a large commit reaches back to its primary, and so overlaps all earlier locks. A small
                 // first level, few levels and small compactions keep it from being merged with them again and again.
@@ -146,6 +152,9 @@ public final class RocksKvStore implements KvStore {
                         .setMaxBytesForLevelMultiplier(100)
                         .setTargetFileSizeBase(LOCK_FILE_BYTES)
                         .setMaxCompactionBytes(2 * LOCK_FILE_BYTES);
+                // Each read of a row that is not in a block asks for its lock.
+                columns.setMemtableWholeKeyFiltering(true)
+                        .setMemtablePrefixBloomSizeRatio(PrefixFilters.SHARE_OF_WRITE_BUFFER);
             }
             descriptors.add(
                     new ColumnFamilyDescriptor(("flotilla-" + family).getBytes(StandardCharsets.US_ASCII), columns));
@@ -225,10 +234,10 @@ public final class RocksKvStore implements KvStore {
 
     /**
      * RocksDB verifies the checksum of each block that it reads from the disk before it returns a row. This is the
-     * default. It ensures that Raft snapshots do not contain damaged rows.
+     * default. It ensures that Raft snapshots do not contain damaged rows. Only {@link #first} may use the {@link PrefixFilters}.
      */
     private static ReadOptions verifying() {
-        return new ReadOptions().setVerifyChecksums(true);
+        return new ReadOptions().setVerifyChecksums(true).setTotalOrderSeek(true);
     }
 
     private <T extends RocksObject> T own(T object) {
@@ -288,14 +297,15 @@ public final class RocksKvStore implements KvStore {
     }
 
     private Pair first(Family family, byte[] key, byte[] upper, Snapshot snapshot) {
-        try (RocksCursor cursor = new RocksCursor(family, null, upper, snapshot)) {
+        boolean usesFilters = family == Family.WRITE && PrefixFilters.cover(key, upper);
+        try (RocksCursor cursor = new RocksCursor(family, null, upper, snapshot, usesFilters)) {
             return cursor.seek(key) ? new Pair(cursor.key(), cursor.value()) : null;
         }
     }
 
     @Override
     public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-        return new RocksCursor(family, lower, upper, null);
+        return new RocksCursor(family, lower, upper, null, false);
     }
 
     @Override
@@ -306,6 +316,7 @@ public final class RocksKvStore implements KvStore {
     /** An iterator keeps the write buffers and files that RocksDB has replaced meanwhile. */
     @Override
     public void tick() {
+        compactor.tick();
         if (snapshots.keepsIterators()) {
             int slot = users.enter();
             try {
@@ -313,6 +324,22 @@ public final class RocksKvStore implements KvStore {
             } finally {
                 users.exit(slot);
             }
+        }
+    }
+
+    @Override
+    public NativeMemory nativeMemory() {
+        try {
+            int slot = users.enter();
+            try {
+                long bufferBytes = db.getAggregatedLongProperty("rocksdb.size-all-mem-tables");
+                return new NativeMemory(Math.max(0, cache.getUsage() - bufferBytes), bufferBytes);
+            } finally {
+                users.exit(slot);
+            }
+        } catch (RocksDBException | StorageException e) {
+            // A node that has stopped still answers for its status.
+            return NativeMemory.NONE;
         }
     }
 
@@ -506,7 +533,7 @@ public final class RocksKvStore implements KvStore {
 
         @Override
         public KvCursor cursor(Family family, byte[] lower, byte[] upper) {
-            return new RocksCursor(family, lower, upper, shared.snapshot);
+            return new RocksCursor(family, lower, upper, shared.snapshot, false);
         }
 
         @Override
@@ -535,10 +562,13 @@ public final class RocksKvStore implements KvStore {
         private final byte[] upper;
         private byte[] key;
 
-        RocksCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot) {
+        RocksCursor(Family family, byte[] lower, byte[] upper, Snapshot snapshot, boolean usesFilters) {
             this.family = family;
             this.lower = lower;
             this.upper = upper;
+            if (usesFilters) {
+                options.setTotalOrderSeek(false);
+            }
             if (snapshot != null) {
                 options.setSnapshot(snapshot);
             }
@@ -632,6 +662,7 @@ public final class RocksKvStore implements KvStore {
         for (Change change : changes) {
             sizeBytes += change.key().length + (change.value() == null ? 0 : change.value().length);
         }
+        compactor.noteWritten(sizeBytes);
         WriteBatch batch = MallocArenas.newBatch(sizeBytes);
         for (Change change : changes) {
             ColumnFamilyHandle handle = handles[change.family().ordinal()];

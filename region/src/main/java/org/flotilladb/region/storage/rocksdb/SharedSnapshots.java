@@ -20,7 +20,7 @@ final class SharedSnapshots {
     /** Between frequent writes a snapshot serves few seeks, and a {@link VersionSeeker} would not repay its buffer. */
     private static final int SEEKS_BEFORE_REUSE = 16;
 
-    private static final int MAX_IDLE_SEEKERS = 16;
+    private static final int MAX_IDLE_SEEKERS = 32;
 
     private final RocksDB db;
     private final Supplier<ReadOptions> newOptions;
@@ -38,7 +38,7 @@ final class SharedSnapshots {
         final ReadOptions options = newOptions.get().setSnapshot(snapshot);
         private final AtomicInteger users = new AtomicInteger(1);
 
-        /** By thread, so that readers do not contend. */
+        /** By thread, so that readers do not contend. Those at odd positions use the filters. */
         private final AtomicReferenceArray<VersionSeeker> idle = new AtomicReferenceArray<>(MAX_IDLE_SEEKERS);
 
         /** Threads may lose each other's increments. */
@@ -51,9 +51,10 @@ final class SharedSnapshots {
 
         /** @param versions the same family in each call */
         Pair first(ColumnFamilyHandle versions, byte[] key, byte[] upper) throws RocksDBException {
-            int slot = (int) (Thread.currentThread().getId() % MAX_IDLE_SEEKERS);
+            boolean usesFilters = PrefixFilters.cover(key, upper);
+            int slot = (int) (2 * Thread.currentThread().getId() % MAX_IDLE_SEEKERS) + (usesFilters ? 1 : 0);
             VersionSeeker taken = idle.getAndSet(slot, null);
-            VersionSeeker seeker = taken != null ? taken : new VersionSeeker(db, versions, options);
+            VersionSeeker seeker = taken != null ? taken : new VersionSeeker(db, versions, options, usesFilters);
             boolean isKept = false;
             try {
                 Pair found = seeker.first(key, upper);

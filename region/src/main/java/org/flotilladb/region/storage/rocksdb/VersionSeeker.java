@@ -21,8 +21,9 @@ final class VersionSeeker implements AutoCloseable {
     private final ReadOptions options;
     private final RocksIterator iterator;
 
-    VersionSeeker(RocksDB db, ColumnFamilyHandle family, ReadOptions snapshotOptions) {
-        options = new ReadOptions(snapshotOptions).setIterateUpperBound(bound);
+    /** @param usesFilters true only if {@link PrefixFilters#cover} holds for all its reads */
+    VersionSeeker(RocksDB db, ColumnFamilyHandle family, ReadOptions snapshotOptions, boolean usesFilters) {
+        options = new ReadOptions(snapshotOptions).setIterateUpperBound(bound).setTotalOrderSeek(!usesFilters);
         iterator = db.newIterator(family, options);
     }
 

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.IntStream;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
@@ -99,6 +100,28 @@ class RocksCompactorTest {
             store.tick();
             assertTrue(sizeBytes() < beforeBytes + ROWS * ROW_BYTES / 2);
         }
+    }
+
+    @Test
+    void pauseOfTheWritesFreesTheirBuffersAndTheirLog() {
+        try (KvStore store = new RocksKvStore(folder.resolve("data"), DataMemory.ofCache(8 << 20))) {
+            for (int tick = 0; tick < 200; tick++) {
+                KvBatch batch = store.batch();
+                batch.put(Family.WRITE, key(tick), new byte[ROW_BYTES]);
+                store.write(batch);
+                store.tick();
+                assertFalse(store.compactor().hasGarbage());
+            }
+            assertTrue(store.nativeMemory().writeBufferBytes() > 200 * ROW_BYTES);
+            IntStream.range(0, 100).forEach(tick -> store.tick());
+            assertTrue(store.compactor().hasGarbage());
+            assertTrue(compact(store, false));
+            assertTrue(store.nativeMemory().writeBufferBytes() < 50 * ROW_BYTES);
+            assertEquals(ROW_BYTES, store.get(Family.WRITE, key(199)).length);
+            IntStream.range(0, 200).forEach(tick -> store.tick());
+            assertFalse(store.compactor().hasGarbage());
+        }
+        assertTrue(sizeBytes() < 50 * ROW_BYTES);
     }
 
     @Test
