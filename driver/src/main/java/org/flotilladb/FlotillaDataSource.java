@@ -202,6 +202,11 @@ public final class FlotillaDataSource implements DataSource, ConnectionPoolDataS
         set("MAX_MEMORY_BYTES", Long.toString(bytes));
     }
 
+    /** Sets the heap for the row cache of the node of a {@code node:} URL; 0: a size that suits the heap. */
+    public void setRowCacheBytes(long bytes) {
+        set("ROW_CACHE_BYTES", Long.toString(bytes));
+    }
+
     /** Sets the largest size of the data directory of a {@code node:} URL; 0: the size of the file system. */
     public void setMaxDiskBytes(long bytes) {
         set("MAX_DISK_BYTES", Long.toString(bytes));

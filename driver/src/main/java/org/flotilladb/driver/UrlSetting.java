@@ -160,6 +160,11 @@ public enum UrlSetting {
             Type.NUMBER,
             "134217728",
             "Memory outside the heap for the cache and write buffers of the node"),
+    ROW_CACHE_BYTES(
+            Scope.NODE,
+            Type.NUMBER,
+            "0",
+            "Heap for the [row cache](sizing.md#heap) of the node, at most half of the heap. 0: up to a quarter"),
     MAX_DISK_BYTES(
             Scope.NODE,
             Type.NUMBER,

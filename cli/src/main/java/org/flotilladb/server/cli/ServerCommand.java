@@ -178,6 +178,12 @@ final class ServerCommand implements Callable<Integer> {
     private Long cacheBytes;
 
     @Option(
+            names = "--row-cache-bytes",
+            paramLabel = "N",
+            description = "Heap for the rows that queries read, at most half of the heap (default: up to a quarter).")
+    private long rowCacheBytes;
+
+    @Option(
             names = "--certs",
             paramLabel = "DIR",
             description = "Directory with ca.crt, node.crt and node.key, made by `flotilla certs`. Connections are then"
@@ -259,7 +265,12 @@ final class ServerCommand implements Callable<Integer> {
                 .withSplits(SplitSettings.DEFAULT.withMaxBytes(regionSplitBytes))
                 .withLostLogAccepted(acceptLostLog)
                 .withLostReplaced(replaceLost);
-        return ServerMain.run(options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes));
+        try {
+            return ServerMain.run(
+                    options, cacheBytes == null ? OptionalLong.empty() : OptionalLong.of(cacheBytes), rowCacheBytes);
+        } catch (NodeStartException e) {
+            throw new UsageException(e.getMessage());
+        }
     }
 
     private DiscoverySettings discovery() {

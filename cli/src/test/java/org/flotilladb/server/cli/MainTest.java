@@ -70,6 +70,7 @@ class MainTest {
                 "server --data d --listen here --peers here",
                 "server --data d",
                 "server --data d --listen 127.0.0.1:1 --cache-bytes 5",
+                "server --data d --listen 127.0.0.1:1 --row-cache-bytes 5",
                 "server --data d --listen 127.0.0.1:1 --label zone",
                 "server --data d --listen 127.0.0.1:1 --label zone=",
                 "bench",

@@ -116,12 +116,15 @@ public record FlotillaMetric(
                     .of("sessions", NodeStatusResponse::getSessions),
             counter(NODE, "session.requests", NONE, "Requests of these sessions")
                     .of("session_requests", NodeStatusResponse::getSessionRequests),
-            gauge(
-                            NODE,
-                            "row.blocks",
-                            BYTES,
-                            "Heap for the newest rows. Near an eighth of the heap, a larger one may speed up reads")
+            gauge(NODE, "row.blocks", BYTES, "Heap for the row cache. Near its limit, a larger one may speed up reads")
                     .of("row_blocks_bytes", NodeStatusResponse::getRowBlocksBytes),
+            gauge(NODE, "row.blocks.max", BYTES, "Limit of the row cache").of("row_blocks_max_bytes"),
+            gauge(NODE, "key.filters", BYTES, "Heap for the filters that speed up inserts with random keys")
+                    .of("key_filters_bytes"),
+            gauge(NODE, "file.cache", BYTES, "Memory outside the heap for parts of the data files")
+                    .of("file_cache_bytes"),
+            gauge(NODE, "write.buffers", BYTES, "Memory outside the heap for rows that are not in such files yet")
+                    .of("write_buffers_bytes"),
             counter(NODE, "process.cpu", MS, "Processor time of the process")
                     .of("process_cpu_ms", NodeStatusResponse::getProcessCpuMs),
             counter(NODE, "compiler", MS, "Time of its JIT compilers")

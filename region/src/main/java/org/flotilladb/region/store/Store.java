@@ -540,13 +540,8 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         return byKey.regionsAndLeaders();
     }
 
-    /** The heap that the newest rows take in memory. */
-    public long blockBytes() {
-        return resources.data().blockBytes();
-    }
-
-    /** The data store, for tests and checks. */
-    public KvStore data() {
+    /** The data store, for the status, tests and checks. */
+    public BlockStore data() {
         return resources.data();
     }
 

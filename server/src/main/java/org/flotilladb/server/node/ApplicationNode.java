@@ -72,6 +72,7 @@ final class ApplicationNode implements EmbeddedNode {
                         System.getenv("FLOTILLA_ADMIN_PASSWORD")));
         NodeLimits limits = NodeLimits.ofApplication(
                 config.number(UrlSetting.MAX_MEMORY_BYTES),
+                config.number(UrlSetting.ROW_CACHE_BYTES),
                 config.number(UrlSetting.MAX_DISK_BYTES),
                 config.number(UrlSetting.NETWORK_THREADS));
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));

@@ -7,12 +7,18 @@ import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
+import org.flotilladb.server.node.join.NodeStartException;
 
 /** Sizes of the caches of a Store, as shares of the heap of this process or of the memory of its machine. */
 final class MemoryBudget {
-    /** The newest rows of all Stores in this process take at most an eighth of the heap together. */
+    /** The application and the sessions need most of a heap of this size. */
+    private static final long SMALL_HEAP_BYTES = 256L << 20;
+
+    private static final long MIN_ROW_CACHE_BYTES = 1L << 20;
+
+    /** The row cache that the Stores of this process share, unless they have a size of their own. */
     static final BlockSettings BLOCKS =
-            BlockSettings.of(new BlockMemory(Runtime.getRuntime().maxMemory() / 8));
+            BlockSettings.of(new BlockMemory(rowCacheBytes(Runtime.getRuntime().maxMemory())));
 
     private static final int LOG_SHARE = 16;
 
@@ -24,6 +30,25 @@ final class MemoryBudget {
     private static final long MIN_DATA_BYTES = 30L << 20;
 
     private MemoryBudget() {}
+
+    /** An eighth of a small heap, and a quarter of what a larger one has beyond it. */
+    static long rowCacheBytes(long heapBytes) {
+        return (heapBytes + Math.max(0, heapBytes - SMALL_HEAP_BYTES)) / 8;
+    }
+
+    /**
+     * @param setting the name of the size, for the message
+     * @param sizeBytes 0 for the default
+     * @throws NodeStartException if the size does not suit the heap
+     */
+    static BlockSettings rowCache(String setting, long sizeBytes) {
+        long maxBytes = Runtime.getRuntime().maxMemory() / 2;
+        if (sizeBytes != 0 && (sizeBytes < MIN_ROW_CACHE_BYTES || sizeBytes > maxBytes)) {
+            throw new NodeStartException(setting + " must be from " + MIN_ROW_CACHE_BYTES + " to " + maxBytes
+                    + ", which is half of the heap (-Xmx), or 0 for the default; it is " + sizeBytes + ".");
+        }
+        return sizeBytes == 0 ? BLOCKS : BlockSettings.of(new BlockMemory(sizeBytes));
+    }
 
     /** The default of a server in this machine or container. It takes this memory only as its cache fills. */
     static DataMemory serverData() {

@@ -3,6 +3,7 @@ package org.flotilladb.server.node;
 import java.util.OptionalLong;
 import org.flotilladb.region.storage.rocksdb.DataMemory;
 import org.flotilladb.region.storage.rocksdb.RocksLogStore;
+import org.flotilladb.region.store.blocks.BlockSettings;
 import org.flotilladb.region.store.common.LogSettings;
 import org.flotilladb.server.node.join.NodeStartException;
 
@@ -10,11 +11,12 @@ import org.flotilladb.server.node.join.NodeStartException;
  * The memory, disk space and threads that a node may use.
  *
  * @param data memory outside the heap for the block cache and write buffers
+ * @param blocks the row cache on the heap
  * @param logBytes memory on the heap for the newest entries of the Raft logs
  * @param diskBytes the largest size of the data directory; 0: the size of the disk
  * @param networkThreads event loops for connections
  */
-record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThreads) {
+record NodeLimits(DataMemory data, BlockSettings blocks, long logBytes, long diskBytes, int networkThreads) {
     private static final long MIN_MEMORY_BYTES = 64L << 20;
     private static final long MIN_DISK_BYTES = 1L << 30;
     private static final int MAX_THREADS = 64;
@@ -23,22 +25,25 @@ record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThr
      * Returns the limits of a server process.
      *
      * @param cacheBytes the size of the block cache; empty for a size that suits the machine
+     * @param rowCacheBytes 0 for a size that suits the heap
+     * @throws NodeStartException if the row cache does not suit it
      */
-    static NodeLimits ofServer(OptionalLong cacheBytes) {
+    static NodeLimits ofServer(OptionalLong cacheBytes, long rowCacheBytes) {
         DataMemory data = MemoryBudget.serverData();
         if (cacheBytes.isPresent()) {
             data = new DataMemory(cacheBytes.getAsLong() + data.writeBufferBytes(), data.writeBufferBytes());
         }
-        return new NodeLimits(data, MemoryBudget.logBytes(), 0, 2);
+        return new NodeLimits(
+                data, MemoryBudget.rowCache("--row-cache-bytes", rowCacheBytes), MemoryBudget.logBytes(), 0, 2);
     }
 
     /**
      * Returns the limits for a node inside an application.
      *
      * @param memoryBytes all memory outside the heap
-     * @throws NodeStartException if a limit is too low
+     * @throws NodeStartException if a limit is out of its range
      */
-    static NodeLimits ofApplication(long memoryBytes, long diskBytes, long networkThreads) {
+    static NodeLimits ofApplication(long memoryBytes, long rowCacheBytes, long diskBytes, long networkThreads) {
         if (memoryBytes < MIN_MEMORY_BYTES) {
             throw new NodeStartException(
                     "MAX_MEMORY_BYTES must be " + MIN_MEMORY_BYTES + " or more, it is " + memoryBytes + ".");
@@ -52,8 +57,11 @@ record NodeLimits(DataMemory data, long logBytes, long diskBytes, int networkThr
                     "NETWORK_THREADS must be from 1 to " + MAX_THREADS + ", it is " + networkThreads + ".");
         }
         return new NodeLimits(
-                DataMemory.of(memoryBytes - RocksLogStore.MEMORY_BYTES), MemoryBudget.logBytes(), diskBytes, (int)
-                        networkThreads);
+                DataMemory.of(memoryBytes - RocksLogStore.MEMORY_BYTES),
+                MemoryBudget.rowCache("ROW_CACHE_BYTES", rowCacheBytes),
+                MemoryBudget.logBytes(),
+                diskBytes,
+                (int) networkThreads);
     }
 
     LogSettings logs() {

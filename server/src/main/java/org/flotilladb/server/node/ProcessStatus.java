@@ -5,7 +5,9 @@ import org.flotilladb.base.JitCompilers;
 import org.flotilladb.driver.jdbc.DriverVersion;
 import org.flotilladb.driver.metrics.FlotillaMetric;
 import org.flotilladb.proto.NodeStatusResponse;
+import org.flotilladb.region.runtime.KvStore.NativeMemory;
 import org.flotilladb.region.store.Store;
+import org.flotilladb.region.store.blocks.BlockStore;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreCounters;
 
@@ -21,6 +23,8 @@ public final class ProcessStatus {
             cpuMs = system.getProcessCpuTime() / 1_000_000L;
         }
         Runtime runtime = Runtime.getRuntime();
+        BlockStore blocks = store.data();
+        NativeMemory outsideHeap = blocks.nativeMemory();
         return NodeStatusResponse.newBuilder()
                 .setStoreId(store.storeId())
                 .setProcessCpuMs(cpuMs)
@@ -47,8 +51,12 @@ public final class ProcessStatus {
                 .setLeaseHolderWaitMs(counters.get(StoreCounter.LEASE_HOLDER_WAIT_NS) / 1_000_000L)
                 .setTransactionsWaiting(counters.get(StoreCounter.WAITING))
                 .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())
-                .setRowBlocksBytes(store.blockBytes())
+                .setRowBlocksBytes(blocks.blockBytes())
                 .putAllCounters(FlotillaMetric.ofProcess())
+                .putCounters("row_blocks_max_bytes", blocks.maxBlockBytes())
+                .putCounters("key_filters_bytes", blocks.filterBytes())
+                .putCounters("file_cache_bytes", outsideHeap.cacheBytes())
+                .putCounters("write_buffers_bytes", outsideHeap.writeBufferBytes())
                 .putCounters("heap_max_bytes", runtime.maxMemory())
                 .putCounters("lock_waits", counters.get(StoreCounter.LOCK_WAITS))
                 .putCounters("deadlocks", counters.get(StoreCounter.DEADLOCKS))

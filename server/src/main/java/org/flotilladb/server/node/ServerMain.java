@@ -19,9 +19,11 @@ public final class ServerMain {
      * Returns the exit code of the process: 0 after a clean stop.
      *
      * @param cacheBytes the size of the block cache; empty for a size that suits the machine
+     * @param rowCacheBytes 0 for a size that suits the heap
+     * @throws NodeStartException if the row cache does not suit it
      */
-    public static int run(NodeOptions options, OptionalLong cacheBytes) {
-        NodeLimits limits = NodeLimits.ofServer(cacheBytes);
+    public static int run(NodeOptions options, OptionalLong cacheBytes, long rowCacheBytes) {
+        NodeLimits limits = NodeLimits.ofServer(cacheBytes, rowCacheBytes);
         StopSignal stopSignal = new StopSignal();
         ServerNode node = start(options, limits, stopSignal);
         if (node == null) {

@@ -149,7 +149,7 @@ public final class ServerNode implements AutoCloseable {
      * @throws NodeStartException with a message for the user
      */
     public static ServerNode start(NodeOptions options, Consumer<String> fatal, Consumer<String> notice) {
-        return start(options, NodeLimits.ofServer(OptionalLong.empty()), fatal, notice);
+        return start(options, NodeLimits.ofServer(OptionalLong.empty(), 0), fatal, notice);
     }
 
     /** Starts the node with limits for its memory, disk space and threads. */
@@ -245,7 +245,7 @@ public final class ServerNode implements AutoCloseable {
                             .withRowPrograms(RowPrograms::of)
                             .withFoundingByAll()
                             .withSplits(options.splits())
-                            .withBlocks(MemoryBudget.BLOCKS)
+                            .withBlocks(limits.blocks())
                             .withLogs(limits.logs())
                             .withDisk(disk::usableBytes, disk.reserveBytes())
                             .withCapacityBytes(disk.capacityBytes()),

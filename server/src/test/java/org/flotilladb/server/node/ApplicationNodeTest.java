@@ -175,7 +175,18 @@ class ApplicationNodeTest {
             source.setPeers(listen);
             source.setLabel("zone=a,host=h1");
             source.setNetworkThreads(1);
+            source.setRowCacheBytes(Runtime.getRuntime().maxMemory());
+            String tooLarge =
+                    assertThrows(SQLException.class, source::getConnection).getMessage();
+            assertTrue(tooLarge.contains("ROW_CACHE_BYTES must be from 1048576 to"), tooLarge);
+            source.setRowCacheBytes(2 << 20);
             try (Connection connection = source.getConnection()) {
+                assertEquals(
+                        "2097152",
+                        value(
+                                connection,
+                                "SELECT status_value FROM FLOTILLA_STATUS() WHERE name = 'row_blocks_max_bytes'"));
+                assertRejected("ROW_CACHE_BYTES=0", "ROW_CACHE_BYTES=2097152");
                 assertRejected("LISTEN=" + other, "LISTEN=" + listen);
                 assertRejected("ADVERTISE=" + other, "ADVERTISE=" + listen);
                 assertRejected("PEERS=" + other, "PEERS=" + listen);

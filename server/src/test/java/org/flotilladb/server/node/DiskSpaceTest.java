@@ -38,10 +38,10 @@ class DiskSpaceTest {
     private Connection connection;
 
     private void start(long diskBytes, long retentionMs) throws SQLException {
-        NodeLimits usual = NodeLimits.ofServer(OptionalLong.empty());
+        NodeLimits usual = NodeLimits.ofServer(OptionalLong.empty(), 0);
         node = ServerNode.start(
                 NodeOptions.of(folder, address).withTiming(NodeTiming.FAST),
-                new NodeLimits(usual.data(), usual.logBytes(), diskBytes, usual.networkThreads()),
+                new NodeLimits(usual.data(), usual.blocks(), usual.logBytes(), diskBytes, usual.networkThreads()),
                 fatal -> {},
                 notice -> {});
         connection = DriverManager.getConnection("jdbc:flotilla://" + address + "/main");

@@ -24,9 +24,15 @@ class MemoryBudgetTest {
                 MemoryBudget.serverData(machineMb << 20, heapMb << 20));
     }
 
+    @ParameterizedTest
+    @CsvSource({"64, 8", "256, 32", "512, 96", "1024, 224", "4096, 992"})
+    void rowCacheTakesLessOfASmallHeap(long heapMb, long cacheMb) {
+        assertEquals(cacheMb << 20, MemoryBudget.rowCacheBytes(heapMb << 20));
+    }
+
     @Test
     void limitOfApplicationCoversLogAndData() {
-        DataMemory data = NodeLimits.ofApplication(128 << 20, 0, 1).data();
+        DataMemory data = NodeLimits.ofApplication(128 << 20, 0, 0, 1).data();
         assertEquals(128 << 20, data.totalBytes() + RocksLogStore.MEMORY_BYTES);
     }
 }
