@@ -12,18 +12,19 @@ public final class AsyncCommitLimits {
 
     private AsyncCommitLimits() {}
 
-    /**
-     * Whether a transaction with these mutations is within the limits. Each key must keep a version of the transaction,
-     * and a version that only locked its key can be overwritten by the commit of a shared lock.
-     */
-    public static boolean allow(List<Mutation> mutations) {
+    /** Whether a transaction with these mutations is within the limits of a cluster with this version. */
+    public static boolean allow(List<Mutation> mutations, int clusterVersion) {
         if (mutations.size() > MAX_KEYS) {
             return false;
         }
         long keyBytes = 0;
         for (Mutation mutation : mutations) {
-            MutationKind kind = mutation.getKind();
-            if (kind != MutationKind.PUT && kind != MutationKind.INSERT && kind != MutationKind.DELETE) {
+            boolean isAllowed = switch (mutation.getKind()) {
+                case PUT, INSERT, DELETE -> clusterVersion >= ClusterVersion.ASYNC_COMMIT;
+                case LOCK, SHARED_LOCK -> clusterVersion >= ClusterVersion.ASYNC_LOCKS;
+                case DROP_RANGE, UNRECOGNIZED -> false;
+            };
+            if (!isAllowed) {
                 return false;
             }
             keyBytes += mutation.getKey().size();
@@ -31,7 +32,7 @@ public final class AsyncCommitLimits {
         return keyBytes <= MAX_KEY_BYTES;
     }
 
-    /** Whether a prewrite can be a part of an async commit. */
+    /** Whether a prewrite can be a part of an async commit. Its sender may know a newer cluster version than the Store. */
     public static boolean allow(PrewriteRequest request) {
         long keyBytes = 0;
         for (ByteString key : request.getSecondariesList()) {
@@ -40,6 +41,6 @@ public final class AsyncCommitLimits {
         return !request.getOnePhase()
                 && request.getSecondariesCount() < MAX_KEYS
                 && keyBytes <= MAX_KEY_BYTES
-                && allow(request.getMutationsList());
+                && allow(request.getMutationsList(), ClusterVersion.HIGHEST);
     }
 }

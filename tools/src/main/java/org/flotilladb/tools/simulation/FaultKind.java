@@ -4,7 +4,7 @@ package org.flotilladb.tools.simulation;
 public enum FaultKind {
     /** Messages are lost. */
     LOSS,
-    /** One-way messages arrive twice. */
+    /** One-way messages arrive twice. A client repeats the prewrite of a shared lock at once, because its connection is reset. */
     REPETITION,
     /** Messages arrive much later than others that were sent after them. */
     DELAY,

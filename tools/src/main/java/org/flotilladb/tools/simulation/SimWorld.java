@@ -126,7 +126,7 @@ final class SimWorld {
         hasApplications = directed
                 && !settings.isScripted()
                 && random.fork("applications").nextInt(3) == 0;
-        invariants = new ClusterInvariants(nodes);
+        invariants = new ClusterInvariants(nodes, faults);
         callerRuns = character.nextInt(2) == 0;
         boolean shortLogs = character.nextInt(2) == 0;
         boolean veryShortLogs = shortLogs && random.fork("log").nextInt(2) == 0;

@@ -3,6 +3,8 @@ package org.flotilladb.tools.client;
 import static org.flotilladb.tools.client.VirtualStore.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,14 +23,18 @@ import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.ResolveLockRequest;
 import org.flotilladb.proto.RollbackRequest;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.KvStore.Family;
+import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -171,9 +177,7 @@ class AsyncCommitLocksTest {
     @Test
     void versionOnSecondaryCommitsThePrimary() {
         long commitTs = Math.max(prewrite("a").getMinCommitTs(), prewrite("z").getMinCommitTs());
-        CommitRequest.Builder commit =
-                CommitRequest.newBuilder().addKeys(key("z")).setStartTs(startTs).setCommitTs(commitTs);
-        cluster.send("z", RegionRequest.newBuilder().setCommit(commit));
+        commitSecondary(commitTs);
         cluster.run(2 * TTL_MS);
         assertBoth("new");
         assertEquals(commitTs, status("a", 0).getCommitTs());
@@ -268,7 +272,74 @@ class AsyncCommitLocksTest {
         assertRefused(request("a").addSecondaries(key("y".repeat(AsyncCommitLimits.MAX_KEY_BYTES))));
         assertRefused(request("a")
                 .setMutations(
-                        0, Mutation.newBuilder().setKind(MutationKind.LOCK).setKey(key("a"))));
+                        0,
+                        Mutation.newBuilder()
+                                .setKind(MutationKind.DROP_RANGE)
+                                .setKey(key("a"))
+                                .setValue(key("b"))));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LOCK", "SHARED_LOCK"})
+    void outcomeOutlastsSharedLockThatCommitsAtTheSameTimestamp(MutationKind kind) {
+        long otherTs = timestamp();
+        assertEquals("old", read(other.begin(false), "z"));
+        prewrite("a");
+        long commitTs = lockOnly(kind).getMinCommitTs();
+        commitSecondary(commitTs);
+        PrewriteRequest.Builder sharing = PrewriteRequest.newBuilder()
+                .setOnePhase(true)
+                .setPrimary(key("z"))
+                .setStartTs(otherTs)
+                .addMutations(
+                        Mutation.newBuilder().setKind(MutationKind.SHARED_LOCK).setKey(key("z")));
+        assertEquals(
+                commitTs,
+                cluster.send("z", RegionRequest.newBuilder().setPrewrite(sharing))
+                        .getPrewrite()
+                        .getOnePhaseCommitTs());
+
+        assertEquals(commitTs, lockOnly(kind).getOnePhaseCommitTs(), "a late prewrite learns the outcome");
+        cluster.done(other.split(bytes("x")));
+        cluster.run(2 * TTL_MS);
+        assertEquals("new", read(other.begin(false), "a"));
+        assertEquals(commitTs, status("a", 0).getCommitTs());
+    }
+
+    @Test
+    void prewriteOfSharedLockThatArrivesTwiceAtOnceHasOneTimestamp() {
+        RegionRequest.Builder first = withoutWrite(MutationKind.SHARED_LOCK);
+        RegionRequest.Builder second = first.clone();
+        // Has the effect of a read between the two.
+        second.getPrewriteBuilder().setMinCommitTs(timestamp());
+        List<RegionResponse> responses = cluster.sendTogether("z", List.of(first, second));
+        long stored = status("z", 0).getMinCommitTs();
+        responses.forEach(
+                response -> assertEquals(stored, response.getPrewrite().getMinCommitTs()));
+    }
+
+    @Test
+    void deleteThatHasMissedTheChildConflictsWithItsSharedLock() {
+        prewrite("a");
+        Transaction parent = other.begin(false);
+        assertEquals("old", read(parent, "a"));
+        lockOnly(MutationKind.SHARED_LOCK);
+        parent.delete(bytes("z"));
+        CompletionException failure = assertThrows(CompletionException.class, () -> cluster.done(parent.commit()));
+        assertEquals(FailureKind.CONFLICT, ClientException.of(failure).kind());
+        assertEquals("new", read(other.begin(false), "a"));
+    }
+
+    @Test
+    void garbageCollectionRemovesReceipt() {
+        commitSecondary(Math.max(
+                prewrite("a").getMinCommitTs(),
+                lockOnly(MutationKind.SHARED_LOCK).getMinCommitTs()));
+        byte[] receipt = MvccKeys.rollback(bytes("z"), startTs);
+        assertNotNull(cluster.data.get(Family.ROLLBACK, receipt));
+        cluster.run(2 * UNTIL_SAFE_POINT_MS);
+        assertEquals("new", read(other.begin(false), "a"));
+        assertNull(cluster.data.get(Family.ROLLBACK, receipt));
     }
 
     @Test
@@ -317,6 +388,23 @@ class AsyncCommitLocksTest {
     private PrewriteResponse prewrite(String key) {
         return cluster.send(key, RegionRequest.newBuilder().setPrewrite(request(key)))
                 .getPrewrite();
+    }
+
+    /** Prewrites the secondary without a write. */
+    private PrewriteResponse lockOnly(MutationKind kind) {
+        return cluster.send("z", withoutWrite(kind)).getPrewrite();
+    }
+
+    private RegionRequest.Builder withoutWrite(MutationKind kind) {
+        return RegionRequest.newBuilder()
+                .setPrewrite(request("z")
+                        .setMutations(0, Mutation.newBuilder().setKind(kind).setKey(key("z"))));
+    }
+
+    private void commitSecondary(long commitTs) {
+        CommitRequest.Builder commit =
+                CommitRequest.newBuilder().addKeys(key("z")).setStartTs(startTs).setCommitTs(commitTs);
+        cluster.send("z", RegionRequest.newBuilder().setCommit(commit));
     }
 
     /** The status check of a client that considers the locks expired. */

@@ -23,6 +23,7 @@ import org.flotilladb.region.store.common.StoreCounter;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The client of an async commit: when it uses the protocol, and what it reports after failures. */
@@ -41,10 +42,6 @@ class AsyncCommitTest {
                         "long keys",
                         transaction -> transaction.put(new byte[AsyncCommitLimits.MAX_KEY_BYTES], bytes("1"))),
                 Named.of("a read to validate", transaction -> transaction.dependOn(bytes("k"))),
-                Named.of("a shared lock", transaction -> transaction.lockShared(bytes("k"))),
-                Named.of(
-                        "a key that is only locked",
-                        transaction -> transaction.buffer().lock(bytes("k"), 0)),
                 Named.of("a dropped range", transaction -> transaction.dropRange(bytes("k"), bytes("l"))),
                 Named.of("a DDL statement", transaction -> transaction.buffer().markCatalogChange()));
     }
@@ -57,6 +54,22 @@ class AsyncCommitTest {
         cluster.done(transaction.commit());
         assertEquals(1, client.twoPhaseCommits());
         assertEquals(0, client.asyncCommits());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 7, 0", "false, 7, 0", "true, 8, 1", "false, 8, 1"})
+    void keyThatIsOnlyLockedNeedsItsClusterVersion(boolean shared, int clusterVersion, int asyncCommits) {
+        cluster = new VirtualStore(false, clusterVersion);
+        client = cluster.client();
+        Transaction transaction = writeBoth(client.begin(false));
+        if (shared) {
+            transaction.lockShared(bytes("k"));
+        } else {
+            cluster.done(transaction.lock(bytes("k"), 1000));
+        }
+        cluster.done(transaction.commit());
+        assertEquals(asyncCommits, client.asyncCommits());
+        assertEquals(List.of("new", "new"), readBoth());
     }
 
     @Test

@@ -60,7 +60,8 @@ class CommitStepsTest {
         TransactionClient client = cluster.client();
         cluster.done(client.begin(false).getAll(List.of(VirtualStore.bytes("a"), VirtualStore.bytes("z"))));
         long alone = rounds(client, 1);
-        assertEquals(alone, rounds(client, 10), "writes of the log for ten commits");
+        // The client defers the release of the last locks.
+        assertEquals(alone + 1, rounds(client, 10), "writes of the log for ten commits");
     }
 
     /** The number of log writes for concurrent commits in two Regions, including the release of their locks. */

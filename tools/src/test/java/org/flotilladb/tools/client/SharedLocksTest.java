@@ -1,6 +1,7 @@
 package org.flotilladb.tools.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.concurrent.CompletionException;
@@ -10,17 +11,20 @@ import org.flotilladb.proto.RegionError;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shared locks of several transactions, which may be released in another order than that of the commits. */
 class SharedLocksTest {
     private static final byte[] PARENT = VirtualStore.bytes("a");
 
     private final VirtualStore cluster = new VirtualStore();
-    private final TransactionClient client = cluster.client();
+    private TransactionClient client;
 
-    @Test
-    void deleteConflictsWithNewerSharedLockAfterLateRelease() {
+    @ParameterizedTest(name = "async commit {0}")
+    @ValueSource(booleans = {true, false})
+    void deleteConflictsWithNewerSharedLockAfterLateRelease(boolean async) {
+        client = async ? cluster.client() : cluster.twoPhaseClient(request -> false);
         Transaction older = child("older");
         Transaction newer = child("newer");
         long delayed = older.startTs();
@@ -34,7 +38,7 @@ class SharedLocksTest {
                 : null;
         cluster.done(older.commit());
         Transaction parent = client.begin(false);
-        cluster.done(parent.readTs());
+        assertNull(cluster.done(parent.get(VirtualStore.bytes("znewer"))));
         cluster.done(newer.commit());
         cluster.run(100);
         cluster.refusal = request -> null;

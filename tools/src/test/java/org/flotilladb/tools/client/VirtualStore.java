@@ -47,6 +47,7 @@ final class VirtualStore {
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
     private final LocalTransport transport = new LocalTransport(null);
     private int clients;
+    final MemoryKvStore data = new MemoryKvStore();
     final Store store;
     /** Returns an error in place of the Store's response, or null for the response of the Store. */
     Function<RegionRequest, RegionError> refusal = request -> null;
@@ -77,7 +78,7 @@ final class VirtualStore {
                 new SeededRandom(1),
                 transport,
                 new MemoryLogStore(),
-                new MemoryKvStore(),
+                data,
                 init -> {},
                 failure -> {
                     throw failure;
@@ -137,15 +138,24 @@ final class VirtualStore {
 
     /** Sends a request to the Region of a key, without the rules of a client. */
     RegionResponse send(String key, RegionRequest.Builder request) {
+        return sendTogether(key, List.of(request)).get(0);
+    }
+
+    /** Like {@link #send}, for requests that arrive before the next round of the Store. */
+    List<RegionResponse> sendTogether(String key, List<RegionRequest.Builder> together) {
         Region region =
                 done(client().regions(bytes(key), bytes(key + "0"))).get(0).region();
-        request.getContextBuilder()
-                .setRegionId(region.getId())
-                .setEpoch(region.getEpoch())
-                .setPeerId(region.getPeers(0).getId());
-        CompletableFuture<RegionResponse> response = new CompletableFuture<>();
-        store.region(request.build(), response::complete);
-        return done(response);
+        List<CompletableFuture<RegionResponse>> responses = new ArrayList<>();
+        for (RegionRequest.Builder request : together) {
+            request.getContextBuilder()
+                    .setRegionId(region.getId())
+                    .setEpoch(region.getEpoch())
+                    .setPeerId(region.getPeers(0).getId());
+            CompletableFuture<RegionResponse> response = new CompletableFuture<>();
+            store.region(request.build(), response::complete);
+            responses.add(response);
+        }
+        return responses.stream().map(this::done).toList();
     }
 
     /** The keys with a stored lock. */

@@ -71,6 +71,15 @@ class DyingClientTest extends ReadScenario {
             Transaction t = client.begin(IsolationLevel.SNAPSHOT);
             return t.getAll(keys).thenCompose(rows -> putAll(t, keys, value));
         }));
+        lives.add(new Life(
+                "commits with a shared lock and a row lock in another Region", true, false, (client, keys, value) -> {
+                    String elsewhere = WorkloadKeys.junk(WorkloadKeys.BRANCHES - 1) + this.lives;
+                    Transaction t = client.begin(IsolationLevel.READ_COMMITTED);
+                    return t.lock(WorkloadKeys.bytes(elsewhere + "row"), 1000).thenCompose(row -> {
+                        t.lockShared(WorkloadKeys.bytes(elsewhere + "parent"));
+                        return putAll(t, keys, value);
+                    });
+                }));
         lives.add(new Life("commits many keys in two Regions", false, false, (client, keys, value) -> {
             Transaction t = client.begin(IsolationLevel.SNAPSHOT);
             for (int i = 0; i < 300; i++) {

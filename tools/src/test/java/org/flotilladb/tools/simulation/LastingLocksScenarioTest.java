@@ -308,6 +308,8 @@ class LastingLocksScenarioTest extends ReadScenario {
         Transaction holder = client.begin(true);
         assertNull(outcome(holder.lock(LOCK, 0)));
         holder.put(KEY, WorkloadKeys.bytes("1"));
+        // Rules out an async commit, which would need no further step of the process.
+        holder.makesRoom();
         CompletableFuture<Void> commit = holder.commit();
         process().pause(LEASE_MS / 2 * MS);
         pass(LEASE_MS / 2 - 1000);
@@ -394,6 +396,8 @@ class LastingLocksScenarioTest extends ReadScenario {
         pass(200);
         Transaction work = joined();
         work.lockShared(BEFORE_LOCK);
+        // Rules out an async commit.
+        work.makesRoom();
         boolean[] hasPrewritten = {false};
         world.network().listen((from, message) -> {
             if (message.getRegionResponse().hasPrewrite()

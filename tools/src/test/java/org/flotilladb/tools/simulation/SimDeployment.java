@@ -49,7 +49,7 @@ final class SimDeployment {
     final RandomSource random;
     final FailPoints failPoints;
     final FaultCounts faults = new FaultCounts();
-    final ClusterInvariants invariants = new ClusterInvariants(EXPECTED);
+    final ClusterInvariants invariants = new ClusterInvariants(EXPECTED, new FaultCounts());
     final SimTime time;
     final SimNetwork network;
     private final List<SimInstance> instances = new ArrayList<>();

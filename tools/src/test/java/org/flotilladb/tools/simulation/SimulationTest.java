@@ -41,11 +41,14 @@ class SimulationTest {
             "Region split automatically",
             "Store joined",
             "all nodes crashed",
+            "async commit of a row lock",
+            "async commit of a shared lock",
             "check: replicas equal",
             "check: unfinished",
             "client cut off",
             "client died",
             "commit refused after a lost lock",
+            "connection reset",
             "counted under a lock",
             "crash during a data write",
             "crash during a log write",
@@ -105,6 +108,11 @@ class SimulationTest {
         assertTrue(
                 totals.faults.getOrDefault("Region split automatically", 0L) > 0, "no Region was split automatically");
         assertTrue(totals.asyncCommits > 0 && totals.twoPhaseCommits > 0, "a commit protocol was not used");
+        assertTrue(
+                totals.faults
+                        .keySet()
+                        .containsAll(List.of("async commit of a row lock", "async commit of a shared lock")),
+                totals::toString);
     }
 
     /** The workloads have few keys, so a switch gives their commits the protocol of loads. */

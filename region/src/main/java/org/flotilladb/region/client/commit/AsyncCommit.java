@@ -9,13 +9,13 @@ import java.util.function.LongConsumer;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.proto.AsyncCommitLimits;
 import org.flotilladb.proto.CheckStatusResponse;
-import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.CommitRequest;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RollbackRequest;
+import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.lock.AsyncCommitCheck;
 import org.flotilladb.region.client.lock.LockResolver;
@@ -58,7 +58,9 @@ final class AsyncCommit implements Prewriter.Protocol {
         this.startTs = prewriter.startTs();
         for (Mutation mutation : batcher.whole()) {
             unconfirmed.add(mutation.getKey());
-            if (!mutation.getKey().equals(primary)) {
+            boolean isOmitted = client.environment().failPoints().hit("async-locked-key-unlisted")
+                    && !WriteBuffer.writes(mutation.getKind());
+            if (!mutation.getKey().equals(primary) && !isOmitted) {
                 secondaries.add(mutation.getKey());
             }
         }
@@ -68,11 +70,10 @@ final class AsyncCommit implements Prewriter.Protocol {
     static boolean isPossible(RegionClient client, CommitInput transaction, List<Mutation> whole) {
         return whole != null
                 && client.settings().asyncCommit()
-                && client.placement().clusterVersion() >= ClusterVersion.ASYNC_COMMIT
                 && transaction.reads().isEmpty()
                 && !transaction.freesSpace()
                 && !transaction.buffer().changesCatalog()
-                && AsyncCommitLimits.allow(whole);
+                && AsyncCommitLimits.allow(whole, client.placement().clusterVersion());
     }
 
     /** Completes with the outcome. The requests that remove the locks follow. */

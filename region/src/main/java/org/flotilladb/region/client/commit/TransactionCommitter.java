@@ -30,7 +30,7 @@ import org.flotilladb.region.client.routing.RequestRouter.Result;
  *
  * <ul>
  * <li>If all keys are in one Region, one request and one log entry commit the transaction.
- * <li>A few writes in several Regions are committed by their prewrites, see {@link AsyncCommit}.
+ * <li>A few keys in several Regions are committed by their prewrites, see {@link AsyncCommit}.
  * <li>A bulk commit prewrites the other Regions, and then commits the Region of the primary in one phase.
  * <li>Otherwise the client prewrites all keys in parallel, requests the commit timestamp, and commits the primary. Then
  * the transaction is committed, and the client commits the other keys.

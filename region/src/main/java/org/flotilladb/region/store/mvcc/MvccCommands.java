@@ -27,8 +27,8 @@ import org.flotilladb.region.runtime.KvStore;
  * <p>The caller must hold the latches of the keys from before the evaluation until the writes are applied.
  *
  * <p>The protocol is Percolator (Peng and Dabek, "Large-scale incremental processing using distributed transactions and
- * notifications", 2010), with one-phase commit, async commit, shared locks and rollback records in a separate
- * family.
+ * notifications", 2010), with one-phase commit, async commit, shared locks, and rollback records and receipts in a
+ * separate family.
  */
 public final class MvccCommands {
     private MvccCommands() {}
@@ -116,8 +116,11 @@ public final class MvccCommands {
 
     /** Like {@link #outcome}, for callers that already have the {@link #newest} record. */
     public static Outcome outcome(KvReader reader, byte[] key, long startTs, Pair newest) {
-        if (reader.get(KvStore.Family.ROLLBACK, MvccKeys.rollback(key, startTs)) != null) {
-            return new Outcome(false, 0, true);
+        byte[] ended = reader.get(KvStore.Family.ROLLBACK, MvccKeys.rollback(key, startTs));
+        if (ended != null) {
+            return ended.length == 0
+                    ? new Outcome(false, 0, true)
+                    : new Outcome(true, MvccKeys.getLong(ended, 0), false);
         }
         if (newest == null || MvccKeys.commitTs(newest.key()) <= startTs) {
             return Outcome.NONE;
@@ -357,6 +360,13 @@ public final class MvccCommands {
             default -> lockVersion(reader, key, startTs);
         };
         writes.put(Family.FAMILY_WRITE, MvccKeys.write(key, commitTs), record);
+        if (lock.isAsyncCommit() && !lock.changesValue()) {
+            // Recovery needs the outcome on each key, and a shared lock that commits at the same timestamp replaces the
+            // version.
+            byte[] receipt = new byte[Long.BYTES];
+            MvccKeys.putLong(receipt, 0, commitTs);
+            writes.put(Family.FAMILY_ROLLBACK, MvccKeys.rollback(key, startTs), receipt);
+        }
         return null;
     }
 

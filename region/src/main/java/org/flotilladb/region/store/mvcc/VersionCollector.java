@@ -16,7 +16,7 @@ import org.flotilladb.region.runtime.KvStore;
  * <ul>
  * <li>for each key, all versions before the newest one at or below the safe point
  * <li>this newest one too, if it is a deletion
- * <li>rollback records
+ * <li>rollback records and receipts
  * </ul>
  *
  * <p>The search has small steps, and each one reads the newest state, so it keeps no snapshot open. What it finds stays

@@ -273,7 +273,7 @@ public final class CommandExecutor {
                 txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return null;
             }
-            keys.add(new LatchedKey(key, false));
+            keys.add(LatchedKey.exclusive(key));
         }
         return keys;
     }
@@ -285,7 +285,14 @@ public final class CommandExecutor {
             MvccCommands.Writes writes,
             RegionResponse response) {
         if (store.failPoints().hit("rollback-record-missing")) {
-            writes.list().removeIf(write -> write.getFamily() == Family.FAMILY_ROLLBACK);
+            writes.list()
+                    .removeIf(write -> write.getFamily() == Family.FAMILY_ROLLBACK
+                            && write.getValue().isEmpty());
+        }
+        if (store.failPoints().hit("async-receipt-missing")) {
+            writes.list()
+                    .removeIf(write -> write.getFamily() == Family.FAMILY_ROLLBACK
+                            && !write.getValue().isEmpty());
         }
         if (writes.isEmpty()) {
             command.answer.accept(response);
@@ -313,12 +320,13 @@ public final class CommandExecutor {
             // Commits may release shared locks concurrently. All writers of a table share one key.
             LockRecord lock = locks.get(keys.size());
             boolean shared = lock != null && LockRecord.isShared(lock.kind());
-            if (txn.latches.blocks(key, shared)) {
+            LatchedKey latched = new LatchedKey(key, shared ? startTs : 0);
+            if (txn.latches.blocks(latched)) {
                 command.exclusive = !shared;
                 txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return;
             }
-            keys.add(new LatchedKey(key, shared));
+            keys.add(latched);
         }
         MvccCommands.Writes writes = new MvccCommands.Writes();
         CommitResponse.Builder answer = CommitResponse.newBuilder().setCommitTs(request.getCommitTs());

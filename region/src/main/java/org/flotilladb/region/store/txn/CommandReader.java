@@ -39,9 +39,9 @@ public final class CommandReader implements KvReader {
     private final KeySpan keys;
     private final StoredLocks locks;
     private final RecentVersions recentVersions;
-    /** No transaction that started after this timestamp was rolled back before the reader was created. */
+    /** No transaction that started after this timestamp had a rollback record or a receipt when the reader was created. */
     private long rolledBackBefore;
-    /** The highest start timestamp of a transaction that was rolled back since. */
+    /** The highest start timestamp of a transaction that has got one since. */
     private long rolledBackSince;
 
     /**

@@ -1,5 +1,6 @@
 package org.flotilladb.region.store.txn;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +33,8 @@ public final class KeyLatches {
         }
     }
 
-    private record Latch(Hold exclusive, int shared) {}
+    /** Has either an exclusive hold, or the start timestamps of the transactions that share it. */
+    private record Latch(Hold exclusive, List<Long> sharers) {}
 
     /** Comparable, so that keys with one hash code cost no linear search. */
     private static final class Key implements Comparable<Key> {
@@ -77,6 +79,16 @@ public final class KeyLatches {
         return latch != null && (latch.exclusive != null || !shared);
     }
 
+    /**
+     * Whether an entry must wait for this latch. A transaction shares none with itself: a repeated request must find the effect of
+     * the first one.
+     */
+    boolean blocks(LatchedKey wanted) {
+        Latch latch = find(wanted.key());
+        return latch != null
+                && (latch.exclusive != null || !wanted.shared() || latch.sharers.contains(wanted.sharedBy()));
+    }
+
     /** Whether an entry of this transaction has the key exclusively. */
     boolean isHeldBy(byte[] key, long startTs) {
         Latch latch = find(key);
@@ -88,33 +100,33 @@ public final class KeyLatches {
     }
 
     void acquire(List<LatchedKey> keys, Hold hold) {
-        keys.forEach(key -> acquire(key.key(), hold, key.shared()));
+        keys.forEach(key -> acquire(key, hold));
     }
 
-    private void acquire(byte[] key, Hold hold, boolean shared) {
-        Latch latch = held.putIfAbsent(new Key(key), shared ? new Latch(null, 1) : new Latch(hold, 0));
-        if (latch == null && !shared && hold.concernsReads) {
-            forReads.put(key, hold);
-        }
-        if (latch == null || latch.exclusive == hold) {
-            return;
-        }
-        if (!shared || latch.exclusive != null) {
+    private void acquire(LatchedKey key, Hold hold) {
+        Latch latch = held.computeIfAbsent(
+                new Key(key.key()),
+                free -> key.shared() ? new Latch(null, new ArrayList<>(1)) : new Latch(hold, List.of()));
+        if (latch.exclusive != (key.shared() ? null : hold)) {
             throw new IllegalStateException(
                     "the key is already latched; requested by the transaction with start_ts " + hold.startTs);
         }
-        held.put(new Key(key), new Latch(null, latch.shared + 1));
+        if (key.shared()) {
+            latch.sharers.add(key.sharedBy());
+        } else if (hold.concernsReads) {
+            forReads.put(key.key(), hold);
+        }
     }
 
     void release(List<LatchedKey> keys) {
-        keys.forEach(key -> release(new Key(key.key()), key.shared()));
+        keys.forEach(key -> release(new Key(key.key()), key.sharedBy()));
         if (keys.size() > KEPT_TABLE_KEYS && held.isEmpty()) {
             held = new LinkedHashMap<>();
         }
     }
 
-    private void release(Key key, boolean shared) {
-        if (!shared) {
+    private void release(Key key, long sharedBy) {
+        if (sharedBy == 0) {
             Latch ended = held.remove(key);
             if (ended != null && ended.exclusive != null && ended.exclusive.concernsReads) {
                 forReads.remove(key.bytes);
@@ -122,12 +134,11 @@ public final class KeyLatches {
             return;
         }
         Latch latch = held.get(key);
-        if (latch != null && latch.exclusive == null) {
-            if (latch.shared <= 1) {
-                held.remove(key);
-            } else {
-                held.put(key, new Latch(null, latch.shared - 1));
-            }
+        if (latch != null
+                && latch.exclusive == null
+                && latch.sharers.remove((Long) sharedBy)
+                && latch.sharers.isEmpty()) {
+            held.remove(key);
         }
     }
 

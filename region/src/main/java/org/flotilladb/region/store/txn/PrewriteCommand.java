@@ -115,9 +115,10 @@ final class PrewriteCommand {
     private boolean checkAsyncCommit() {
         return !request.getAsyncCommit()
                 || AsyncCommitLimits.allow(request)
-                || end(KeyError.newBuilder()
-                        .setRefused(
-                                "invalid prewrite: an async commit may only write a few keys, and not in one phase"));
+                || end(
+                        KeyError.newBuilder()
+                                .setRefused(
+                                        "invalid prewrite: an async commit may only write or lock a few keys, and not in one phase"));
     }
 
     /** Checks that the keys are valid and that no latch blocks them. */
@@ -134,7 +135,10 @@ final class PrewriteCommand {
             }
             before = key;
             boolean shared = LockRecord.isShared(mutation.getKind());
-            if (txn.latches.blocks(key, shared)) {
+            LatchedKey latched = new LatchedKey(key, shared ? startTs : 0);
+            if (store.failPoints().hit("async-latch-shared-with-itself")
+                    ? txn.latches.blocks(key, shared)
+                    : txn.latches.blocks(latched)) {
                 command.exclusive = !shared;
                 txn.waitQueue.park(command, key, Long.MAX_VALUE);
                 return false;
@@ -143,7 +147,7 @@ final class PrewriteCommand {
                 txn.waitQueue.park(command, key, command.arrivedNs + YIELD_NS);
                 return false;
             }
-            keys.add(new LatchedKey(key, shared));
+            keys.add(latched);
         }
         return true;
     }
@@ -299,7 +303,10 @@ final class PrewriteCommand {
     private void lockForAsyncCommit() {
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
         txn.latches.acquire(keys, hold);
-        long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(txn.maxTs());
+        boolean missesReads = store.failPoints().hit("async-max-ts-unseen")
+                || (store.failPoints().hit("async-shared-max-ts-unseen")
+                        && keys.stream().allMatch(LatchedKey::shared));
+        long minCommitTs = commitTs(missesReads ? 0 : txn.maxTs());
         hold.commitTs = store.failPoints().hit("async-latches-invisible") ? KeyLatches.INVISIBLE : minCommitTs;
         byte[] primary = request.getPrimary().toByteArray();
         MvccCommands.Writes writes = new MvccCommands.Writes();

@@ -31,7 +31,7 @@ class CommandReaderTest {
                 new CommandReader(blocks, locks, (from, to) -> true, FailPoints.OFF, Region.getDefaultInstance(), 0);
 
         BitSet areNew = reader.findNewKeys(IntStream.range(0, 60)
-                .mapToObj(i -> new LatchedKey(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}, false))
+                .mapToObj(i -> LatchedKey.exclusive(new byte[] {(byte) (1 + i / 20), (byte) (i % 20)}))
                 .toList());
 
         assertEquals(

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -81,6 +82,23 @@ class KeyLatchesTest {
     }
 
     @Test
+    void sharedLatchBlocksOnlyItsOwnTransactionAndWriters() {
+        List<LatchedKey> first = List.of(new LatchedKey(key(5), 1));
+        List<LatchedKey> second = List.of(new LatchedKey(key(5), 2));
+        latches.acquire(first, new KeyLatches.Hold(1, 0));
+        assertFalse(latches.blocks(second.get(0)));
+        latches.acquire(second, new KeyLatches.Hold(2, 0));
+
+        latches.release(first);
+
+        assertFalse(latches.blocks(first.get(0)));
+        assertTrue(latches.blocks(second.get(0)));
+        assertTrue(latches.blocks(LatchedKey.exclusive(key(5))));
+        latches.release(second);
+        assertFalse(latches.holds(key(5)));
+    }
+
+    @Test
     void clearEndsTheLatchesOfLargeProposal() {
         latches.acquire(exclusive(IntStream.range(0, 32)), new KeyLatches.Hold(1, 0));
 
@@ -91,7 +109,7 @@ class KeyLatchesTest {
     }
 
     private static List<LatchedKey> exclusive(IntStream numbers) {
-        return numbers.mapToObj(number -> new LatchedKey(key(number), false)).toList();
+        return numbers.mapToObj(number -> LatchedKey.exclusive(key(number))).toList();
     }
 
     private static byte[] key(int number) {

@@ -17,6 +17,7 @@ import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.WriteRecord;
+import org.flotilladb.tools.simulation.runtime.FaultCounts;
 import org.flotilladb.tools.simulation.runtime.SimLogStore;
 import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
@@ -38,7 +39,7 @@ public final class ClusterInvariants {
     private final TreeMap<Position, Known> entries = new TreeMap<>();
     private final TreeMap<Position, Long> committedTerms = new TreeMap<>();
     private final TreeMap<Position, Integer> leaders = new TreeMap<>();
-    private final ReplicaModel model = new ReplicaModel();
+    private final ReplicaModel model;
     private final TreeMap<Long, TreeMap<Position, Integer>> durableCommits = new TreeMap<>();
     private final DurableAsyncLocks<Position> durableLocks = new DurableAsyncLocks<>();
     private final TreeSet<Long> ledBefore = new TreeSet<>();
@@ -78,8 +79,9 @@ public final class ClusterInvariants {
     }
 
     /** @param nodes the number of members of the Placement Driver */
-    public ClusterInvariants(int nodes) {
+    public ClusterInvariants(int nodes, FaultCounts counts) {
         members = nodes;
+        model = new ReplicaModel(new AsyncOutcomes(counts)::applied);
     }
 
     /** The Regions according to the newest records. */

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.KeyWrite;
@@ -30,6 +31,12 @@ import org.flotilladb.tools.simulation.runtime.SimulationFailure;
  */
 final class ReplicaModel {
     private final TreeMap<Long, Group> groups = new TreeMap<>();
+    private final Consumer<List<KeyWrite>> onWrites;
+
+    /** @param onWrites receives the writes of each entry that takes effect */
+    ReplicaModel(Consumer<List<KeyWrite>> onWrites) {
+        this.onWrites = onWrites;
+    }
 
     private static final class Group {
         private long rangeVersion;
@@ -160,6 +167,7 @@ final class ReplicaModel {
         if (command.hasRemoveRange()) {
             remove(group, command.getRemoveRange());
         }
+        onWrites.accept(command.getWritesList());
         for (KeyWrite write : command.getWritesList()) {
             group.set(
                     row(MvccCommands.family(write.getFamily()), write.getKey().toByteArray()),

@@ -10,6 +10,7 @@ import java.util.function.UnaryOperator;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.proto.MessageTransport;
+import org.flotilladb.proto.MutationKind;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.SnapshotChunkResponse;
 import org.flotilladb.region.runtime.RandomSource;
@@ -192,6 +193,11 @@ public final class SimNetwork {
         return delay;
     }
 
+    private static boolean hasSharedLock(Envelope request) {
+        return request.getRegionRequest().getPrewrite().getMutationsList().stream()
+                .anyMatch(mutation -> mutation.getKind() == MutationKind.SHARED_LOCK);
+    }
+
     private static Envelope parse(byte[] bytes) {
         try {
             return Envelope.parseFrom(bytes);
@@ -258,6 +264,14 @@ public final class SimNetwork {
             traced(self, address, "asks", request);
             if (lost(self, address)) {
                 return;
+            }
+            // After a timeout, the entry of the first attempt has long been applied. A reset lets the second one meet
+            // it.
+            if (repeatPerMille > 0 && hasSharedLock(request) && random.nextInt(50) < repeatPerMille) {
+                faults.add("connection reset");
+                time.schedule(
+                        0,
+                        () -> once.fail(new Failure(Failure.Kind.LOST, "the connection to " + address + " was reset")));
             }
             time.schedule(delayNs(), () -> {
                 Endpoint to = endpoints.get(address);

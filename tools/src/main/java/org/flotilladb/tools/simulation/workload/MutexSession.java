@@ -104,7 +104,15 @@ public final class MutexSession {
         return mutex.lockForUpdate(WorkloadKeys.bytes(judge.table() + "m"), LOCK_WAIT_MS, this)
                 // Locks protect nothing else before all nodes are upgraded.
                 .thenCompose(value -> mutex.guardLocks() == 0 ? think() : hold(mutex))
-                .thenCompose(done -> random.nextInt(2) == 0 ? commit(mutex) : think());
+                .thenCompose(done -> random.nextInt(2) == 0 ? commitHolder(mutex) : think());
+    }
+
+    /** With a write, the commit of the lock is one of several Regions. */
+    private CompletableFuture<Void> commitHolder(Transaction mutex) {
+        if (random.nextInt(2) == 0) {
+            mutex.put(WorkloadKeys.bytes(WorkloadKeys.branch(0) + "kg" + mutex.startTs()), new byte[1]);
+        }
+        return commit(mutex);
     }
 
     private Transaction begin() {
@@ -147,7 +155,6 @@ public final class MutexSession {
         writer.put(ownCell, WorkloadKeys.bytes(String.valueOf(number)));
         writer.put(judge.row(number), new byte[1]);
         if (random.nextInt(3) == 0) {
-            // It needs two phases.
             writer.lockShared(WorkloadKeys.bytes(WorkloadKeys.branch(WorkloadKeys.BRANCHES - 1) + "ks"));
         }
         return commit(writer).whenComplete((done, failure) -> {

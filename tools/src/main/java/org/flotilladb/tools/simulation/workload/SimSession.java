@@ -133,8 +133,12 @@ public final class SimSession {
             doing = "look at a branch without a timestamp, several times";
             return newestReads.run();
         }
-        int draw = random.nextInt(165);
-        if (draw >= 150) {
+        int draw = random.nextInt(175);
+        if (draw >= 165) {
+            // Transactions that run at the same time often get the same commit timestamp.
+            return CompletableFuture.allOf(
+                    write("order", random.nextInt(2) == 0, this::order), write("order", true, this::order));
+        } else if (draw >= 150) {
             return write("reservation", IsolationLevel.SERIALIZABLE, serializable::reserve);
         } else if (draw >= 130) {
             return write("duty", IsolationLevel.SERIALIZABLE, serializable::changeDuty);
@@ -342,6 +346,15 @@ public final class SimSession {
                         change(t, op, to, target, amount);
                     });
         });
+    }
+
+    /** A transfer that shares one key with all other orders, and may lock an account that it does not write. */
+    private CompletableFuture<Void> order(Transaction t, Op op) {
+        byte[] account = WorkloadKeys.bytes(WorkloadKeys.account(branch(), random.nextInt(WorkloadKeys.ACCOUNTS)));
+        CompletableFuture<?> locked =
+                random.nextInt(2) == 0 ? DONE : t.lock(account, LOCK_WAIT_MS).thenAccept(value -> seen(op, value));
+        return locked.thenCompose(done -> transfer(t, op, branch(), branch()))
+                .thenRun(() -> t.lockShared(WorkloadKeys.bytes(WorkloadKeys.branch(0) + "ks")));
     }
 
     /** Under READ COMMITTED, increments a counter twice. The second statement must see the write of the first one. */
