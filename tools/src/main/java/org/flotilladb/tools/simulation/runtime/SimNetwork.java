@@ -22,6 +22,9 @@ import org.flotilladb.region.runtime.Scheduler.Cancellable;
  * A cut affects one direction.
  */
 public final class SimNetwork {
+    /** About the time after which a client has repeated a request. */
+    private static final int MAX_RETRY_NS = 4_000_000;
+
     private final SimTime time;
     private final RandomSource random;
     private final EventHash hash;
@@ -267,13 +270,14 @@ public final class SimNetwork {
             }
             // After a timeout, the entry of the first attempt has long been applied. A reset lets the second one meet
             // it.
-            if (repeatPerMille > 0 && hasSharedLock(request) && random.nextInt(50) < repeatPerMille) {
+            boolean isReset = repeatPerMille > 0 && hasSharedLock(request) && random.nextInt(50) < repeatPerMille;
+            if (isReset) {
                 faults.add("connection reset");
                 time.schedule(
                         0,
                         () -> once.fail(new Failure(Failure.Kind.LOST, "the connection to " + address + " was reset")));
             }
-            time.schedule(delayNs(), () -> {
+            time.schedule(delayNs() + (isReset ? random.nextInt(MAX_RETRY_NS) : 0), () -> {
                 Endpoint to = endpoints.get(address);
                 if (to != target) {
                     once.fail(new Failure(Failure.Kind.LOST, "the connection to " + address + " broke"));
