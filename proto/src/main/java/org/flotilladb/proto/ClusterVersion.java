@@ -76,7 +76,7 @@ public final class ClusterVersion {
     /** Requests for changes, and holds of the safe point. */
     public static final int HISTORY = 7;
 
-    /** Async commits of transactions with keys that they have only locked. */
+    /** Async commits with keys that are only locked, and with one request for all Regions of a Store. */
     public static final int ASYNC_LOCKS = 8;
 
     /** Sizes of Regions that the Placement Driver chooses, and merges of Regions with learners. */

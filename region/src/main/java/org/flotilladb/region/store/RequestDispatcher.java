@@ -42,6 +42,7 @@ final class RequestDispatcher {
     private final Clock clock;
     private final ReplicaRegistry regions;
     private final DirectRequests direct;
+    private final SpanningRequests spanning;
     private final PlacementHost placement;
 
     private final TimestampLimit limit;
@@ -69,6 +70,7 @@ final class RequestDispatcher {
         this.rounds = rounds;
         this.regions = regions;
         this.direct = direct;
+        this.spanning = new SpanningRequests(regions.readStates(), resources.failPoints());
         this.placement = placement;
         this.limit = limit;
         this.space = space;
@@ -112,6 +114,10 @@ final class RequestDispatcher {
         }
         if (loop.queued() >= maxQueued) {
             answer.accept(RegionErrors.busy(tooMany()));
+            return;
+        }
+        if (request.getSpansRegions()) {
+            spanning.handle(request, answer, this::region);
             return;
         }
         if (direct.handle(request, answer, this)) {

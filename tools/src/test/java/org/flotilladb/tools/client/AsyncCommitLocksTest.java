@@ -343,6 +343,18 @@ class AsyncCommitLocksTest {
     }
 
     @Test
+    void storeDividesNoCommitInOnePhase() {
+        PrewriteRequest.Builder both =
+                request("a").setOnePhase(true).addMutations(request("z").getMutations(0));
+        RegionRequest.Builder spanning = RegionRequest.newBuilder().setSpansRegions(true);
+        assertTrue(cluster.send("a", spanning.setPrewrite(both)).getPrewrite().getErrorsCount() > 0);
+        assertTrue(cluster.send("a", spanning.setPrewrite(both.setAsyncCommit(false)))
+                .getError()
+                .hasChangeRefused());
+        assertBoth("old");
+    }
+
+    @Test
     void fenceWaitsForUndecidedTransaction() {
         prewrite("a");
         assertThrows(CompletionException.class, () -> cluster.done(other.raiseFence(bytes("a"), TTL_MS / 5)));

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client of an async commit: when it uses the protocol, and what it reports after failures. */
 class AsyncCommitTest {
@@ -59,8 +60,7 @@ class AsyncCommitTest {
     @ParameterizedTest
     @CsvSource({"true, 7, 0", "false, 7, 0", "true, 8, 1", "false, 8, 1"})
     void keyThatIsOnlyLockedNeedsItsClusterVersion(boolean shared, int clusterVersion, int asyncCommits) {
-        cluster = new VirtualStore(false, clusterVersion);
-        client = cluster.client();
+        useVersion(clusterVersion);
         Transaction transaction = writeBoth(client.begin(false));
         if (shared) {
             transaction.lockShared(bytes("k"));
@@ -74,22 +74,43 @@ class AsyncCommitTest {
 
     @Test
     void clientSendsNoNewFieldsBelowTheClusterVersion() {
-        cluster = new VirtualStore(false, ClusterVersion.ASYNC_COMMIT - 1);
-        client = cluster.client();
+        useVersion(ClusterVersion.ASYNC_COMMIT - 1);
         cluster.done(writeBoth(client.begin(false)).commit());
         assertEquals(1, client.twoPhaseCommits());
         assertTrue(cluster.requests.stream()
                 .noneMatch(request -> request.getPrewrite().getAsyncCommit()));
     }
 
-    @Test
-    void commitSendsTwoRequestsToEachRegion() {
+    @ParameterizedTest
+    @CsvSource({"7, PREWRITE PREWRITE COMMIT COMMIT", "8, PREWRITE COMMIT"})
+    void commitSendsTwoRequestsToEachRegionOrStore(int clusterVersion, String kinds) {
+        useVersion(clusterVersion);
         Transaction transaction = writeBoth(client.begin(false));
         transaction.delete(bytes("b"));
         cluster.requests.clear();
         cluster.done(transaction.commit());
-        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT"), kindsOfRequests());
+        assertEquals(kinds, String.join(" ", kindsOfRequests()));
         assertEquals(List.of(), cluster.lockedKeys());
+    }
+
+    @Test
+    void keyThatMeetsAnAbandonedLockIsSentAgainAlone() {
+        TransactionClient dying = cluster.twoPhaseClient(RegionRequest::hasCommit);
+        Transaction abandoned = dying.begin(false);
+        abandoned.put(bytes("b"), bytes("never"));
+        abandoned.put(bytes("z"), bytes("never"));
+        abandoned.commit();
+        cluster.run(10_000);
+        Transaction transaction = writeBoth(client.begin(false));
+        cluster.requests.clear();
+        cluster.done(transaction.commit());
+        assertEquals(
+                List.of(2, 1),
+                cluster.requests.stream()
+                        .filter(RegionRequest::hasPrewrite)
+                        .map(request -> request.getPrewrite().getMutationsCount())
+                        .toList());
+        assertEquals(List.of("new", "new"), readBoth());
     }
 
     @Test
@@ -99,7 +120,7 @@ class AsyncCommitTest {
         byte[] value = cluster.done(
                 transaction.commit().thenCompose(done -> client.begin(true).lock(bytes("z"), 1000)));
         assertEquals("new", new String(value, StandardCharsets.UTF_8));
-        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT", "LOCK_KEYS"), kindsOfRequests());
+        assertEquals(List.of("PREWRITE", "COMMIT", "LOCK_KEYS"), kindsOfRequests());
     }
 
     @Test
@@ -121,15 +142,19 @@ class AsyncCommitTest {
         assertEquals(List.of("none", "newer"), readBoth());
     }
 
-    @Test
-    void clientCommitsIfOnlyTheResponsesOfPrewriteWereLost() {
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void clientCommitsIfOnlyTheResponsesOfPrewriteWereLost(int clusterVersion) {
+        useVersion(clusterVersion);
         cluster.losesResponse = AsyncCommitTest::prewritesSecondary;
         cluster.done(writeBoth(client.begin(false)).commit());
         assertEquals(List.of("new", "new"), readBoth());
     }
 
-    @Test
-    void clientPreventsLostPrewriteBeforeItReportsFailure() {
+    @ParameterizedTest
+    @ValueSource(ints = {7, 8})
+    void clientPreventsLostPrewriteBeforeItReportsFailure(int clusterVersion) {
+        useVersion(clusterVersion);
         cluster.losesRequest = AsyncCommitTest::prewritesSecondary;
         assertEquals(
                 FailureKind.CONFLICT, failureOf(writeBoth(client.begin(false)).commit()));
@@ -137,7 +162,7 @@ class AsyncCommitTest {
                 .filter(AsyncCommitTest::prewritesSecondary)
                 .findFirst()
                 .orElseThrow();
-        assertEquals(1, cluster.send("z", late.toBuilder()).getPrewrite().getErrorsCount());
+        assertTrue(cluster.send("z", late.toBuilder()).getPrewrite().getErrorsCount() > 0);
         assertEquals(List.of(), cluster.lockedKeys());
         assertEquals(List.of("none", "none"), readBoth());
     }
@@ -188,13 +213,13 @@ class AsyncCommitTest {
     void clientOfAClusterDefersOnlyCommitsThatFollowEachOtherClosely() {
         useRemoteClient();
         commitAtOnce("b", "y");
-        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT"), kindsOfRequests());
+        assertEquals(List.of("PREWRITE", "COMMIT"), kindsOfRequests());
         commitAtOnce("c", "x");
-        assertEquals(List.of("PREWRITE", "PREWRITE"), kindsOfRequests());
+        assertEquals(List.of("PREWRITE"), kindsOfRequests());
 
         long rounds = cluster.store.counters().get(StoreCounter.ROUNDS);
         commitAtOnce("d", "w");
-        assertEquals(List.of("COMMIT", "COMMIT", "PREWRITE", "PREWRITE"), kindsOfRequests());
+        assertEquals(List.of("COMMIT", "PREWRITE"), kindsOfRequests());
         assertEquals(1, cluster.store.counters().get(StoreCounter.ROUNDS) - rounds);
         cluster.run(10);
         assertEquals(List.of(), cluster.lockedKeys());
@@ -208,7 +233,7 @@ class AsyncCommitTest {
         Transaction query = client.begin(true);
         assertTrue(query.newest().beginRemotely(bytes("k")));
         assertEquals("1", new String(query.get(bytes("x")).getNow(null), StandardCharsets.UTF_8));
-        assertEquals(List.of("PREWRITE", "PREWRITE", "COMMIT", "COMMIT", "READ_NEWEST"), kindsOfRequests());
+        assertEquals(List.of("PREWRITE", "COMMIT", "READ_NEWEST"), kindsOfRequests());
     }
 
     private void commitAtOnce(String first, String second) {
@@ -217,6 +242,12 @@ class AsyncCommitTest {
         transaction.put(bytes(second), bytes("1"));
         cluster.requests.clear();
         assertTrue(transaction.commit().isDone());
+    }
+
+    /** Below version 8, each Region gets a request of its own. */
+    private void useVersion(int clusterVersion) {
+        cluster = new VirtualStore(false, clusterVersion);
+        client = cluster.client();
     }
 
     private void useRemoteClient() {
@@ -235,7 +266,8 @@ class AsyncCommitTest {
     }
 
     private static boolean prewritesSecondary(RegionRequest request) {
-        return request.hasPrewrite() && request.getPrewrite().getSecondariesCount() == 0;
+        return request.getPrewrite().getMutationsList().stream()
+                .anyMatch(mutation -> mutation.getKey().toStringUtf8().equals("z"));
     }
 
     private List<String> kindsOfRequests() {

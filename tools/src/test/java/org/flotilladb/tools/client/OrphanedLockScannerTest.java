@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.RegionError;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.TooOld;
@@ -18,7 +19,9 @@ import org.junit.jupiter.api.Test;
 class OrphanedLockScannerTest {
     private static final long MIN_AGE_MS = 60_000;
 
-    private final VirtualStore cluster = new VirtualStore();
+    /** Each Region gets a request of its own, so that a client can end between them. */
+    private final VirtualStore cluster = new VirtualStore(false, ClusterVersion.ASYNC_LOCKS - 1);
+
     private final TransactionClient client = cluster.client();
     private final OrphanedLockScanner finder = new OrphanedLockScanner(client);
 

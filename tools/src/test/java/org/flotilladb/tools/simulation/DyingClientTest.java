@@ -23,7 +23,7 @@ import org.flotilladb.tools.simulation.check.TransactionRequests;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Kills a client before and after each kind of message. Its transaction must be committed completely or not at all, and
@@ -203,13 +203,17 @@ class DyingClientTest extends ReadScenario {
         return t.commit();
     }
 
-    @ParameterizedTest(name = "async commit {0}")
-    @ValueSource(booleans = {true, false})
-    void otherClientContinuesAfterDeathBetweenAnyTwoMessages(boolean async) {
+    @ParameterizedTest(name = "async commit {0}, leaders on one Store {1}")
+    @CsvSource({"true, true", "true, false", "false, false"})
+    void otherClientContinuesAfterDeathBetweenAnyTwoMessages(boolean async, boolean oneStore) {
         asyncCommit = async;
         form();
         // Only the node that leads the Placement Driver takes late timestamps.
         lead(leaderOf(Region.newBuilder().setId(PlacementGroup.GROUP_ID).build()), KEY);
+        // The keys of one Store share a request, so a client cannot end between them.
+        lead(
+                oneStore ? leaderOf(region(KEY)) : followers().get(0),
+                WorkloadKeys.bytes(WorkloadKeys.junk(WorkloadKeys.BRANCHES - 1)));
         other = world.clients().get(1).client();
         for (Life life : lives()) {
             int messages = 0;

@@ -86,9 +86,10 @@ class SeededBugsTest {
                 arguments("async-commit-ts-of-one-region", DRAWN),
                 arguments("async-secondaries-unchecked", DRAWN),
                 arguments("async-missing-is-rollback", DRAWN),
+                arguments("async-commit-ts-of-one-part", DRAWN),
+                arguments("async-failed-part-unseen", DRAWN),
                 arguments("async-receipt-missing", DRAWN),
                 arguments("async-locked-key-unlisted", DRAWN),
-                arguments("async-shared-max-ts-unseen", DRAWN),
                 arguments("async-latch-shared-with-itself", Set.of(FaultKind.REPETITION)),
                 arguments("timestamp-request-joined", DRAWN),
                 arguments(

@@ -80,6 +80,7 @@ final class AsyncCommit implements Prewriter.Protocol {
     CompletableFuture<Void> run() {
         PrimaryHeartbeats heartbeats = new PrimaryHeartbeats(client, prewriter);
         heartbeats.start();
+        batcher.spanRegions(true);
         return prewriter
                 .lockAll(batcher, this)
                 .handle((done, failure) -> {
@@ -183,6 +184,7 @@ final class AsyncCommit implements Prewriter.Protocol {
 
     private CompletableFuture<Void> rolledBack(ClientException why) {
         resolver.noteEnd(startTs, 0);
+        batcher.spanRegions(false);
         batcher.sendToEachRegion(null, keys -> {
             RollbackRequest.Builder rollback =
                     RollbackRequest.newBuilder().setStartTs(startTs).setAsyncCommit(true);

@@ -2,9 +2,12 @@ package org.flotilladb.region.client.commit;
 
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -12,6 +15,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.AsyncCommitLimits;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.Mutation;
 import org.flotilladb.proto.RegionRequest;
@@ -20,6 +24,7 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.common.ConcurrentRequests;
 import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
+import org.flotilladb.region.client.routing.RequestRouter.Result;
 
 /**
  * Sends requests about the keys of one transaction to their Regions. The keys are divided into parts in key order. Only
@@ -50,6 +55,8 @@ final class CommitBatcher {
     private final List<Mutation> whole;
     /** The part of {@link #whole} about which requests are sent. */
     private volatile List<Mutation> selected;
+
+    private volatile boolean spansRegions;
 
     private final AtomicLong sentKeys = new AtomicLong();
     private final AtomicLong answers = new AtomicLong();
@@ -103,10 +110,32 @@ final class CommitBatcher {
         return (long) key.getKey().size() + key.getValue().size();
     }
 
-    /** A request about keys of one Region. */
+    /** Lets the next requests cover all Regions that one Store leads. Only for the prewrites and commits of an async commit. */
+    void spanRegions(boolean spans) {
+        spansRegions = spans
+                && client.placement().clusterVersion() >= ClusterVersion.ASYNC_LOCKS
+                && !Optimization.SPANNING_REQUESTS.isOff();
+    }
+
+    /**
+     * The keys of one request.
+     *
+     * @param spansRegions whether some of them are in other Regions, which have their leaders on the same Store
+     */
+    record Target(Route route, List<Mutation> keys, boolean spansRegions) {
+        /** The keys that must be grouped by Region again. */
+        List<Mutation> keysLeft(Result result) {
+            if (result.response() == null || result.response().getKeysLeftCount() == 0) {
+                return result.regroup() ? keys : List.of();
+            }
+            List<ByteString> left = result.response().getKeysLeftList();
+            return keys.stream().filter(key -> left.contains(key.getKey())).toList();
+        }
+    }
+
     interface Request {
-        /** Completes with false if the Region has changed. The keys are then grouped by Region again. */
-        CompletableFuture<Boolean> send(Route route, List<Mutation> keys, long deadlineNs);
+        /** Completes with {@link Target#keysLeft}. */
+        CompletableFuture<List<Mutation>> send(Target target, long deadlineNs);
     }
 
     /**
@@ -122,7 +151,7 @@ final class CommitBatcher {
             // A few keys go to all their Regions at the same time, so that one round of syncs stores them.
             List<Mutation> keys = selected;
             boolean few = keys.size() <= AsyncCommitLimits.MAX_KEYS;
-            return toRegions(keys, few ? keys.size() : MAX_CONCURRENT_REQUESTS, deadlineNs, request);
+            return toRegions(keys, few ? keys.size() : MAX_CONCURRENT_REQUESTS, spansRegions, deadlineNs, request);
         }
         return ConcurrentRequests.run(
                 () -> new PartRequests(values, last, deadlineNs, request), MAX_CONCURRENT_REQUESTS);
@@ -157,7 +186,7 @@ final class CommitBatcher {
                         ? parts
                         : new Parts(buffer.mutations(values), last, MAX_PART_KEYS, MAX_PART_BYTES);
                 List<Mutation> part = parts.next();
-                return () -> afterPart(toRegions(part, 1, deadlineNs, request), part.size());
+                return () -> afterPart(toRegions(part, 1, false, deadlineNs, request), part.size());
             } catch (ClientException unreadable) {
                 return () -> CompletableFuture.failedFuture(unreadable);
             }
@@ -196,14 +225,16 @@ final class CommitBatcher {
      * @param last the last key to process, or null for all
      */
     void sendToEachRegion(ByteString last, RequestMaker maker) {
-        remaining = send(false, last, null, (route, part, untilNs) -> {
-            RegionRequest.Builder made = maker.make(part);
+        remaining = send(false, last, null, (target, untilNs) -> {
+            RegionRequest.Builder made = maker.make(target.keys);
             return made == null
-                    ? CompletableFuture.completedFuture(true)
-                    : client.router().call(route, made, untilNs).thenApply(result -> {
-                        answers.addAndGet(result.response() == null ? 0 : 1);
-                        return !result.regroup();
-                    });
+                    ? CompletableFuture.completedFuture(List.of())
+                    : client.router()
+                            .call(target.route, made.setSpansRegions(target.spansRegions), untilNs)
+                            .thenApply(result -> {
+                                answers.addAndGet(result.response() == null ? 0 : 1);
+                                return target.keysLeft(result);
+                            });
         });
     }
 
@@ -228,21 +259,52 @@ final class CommitBatcher {
     }
 
     private CompletableFuture<Void> toRegions(
-            List<Mutation> part, int concurrency, LongSupplier deadlineNs, Request request) {
+            List<Mutation> part, int concurrency, boolean spans, LongSupplier deadlineNs, Request request) {
         if (deadlineNs == null) {
             long untilNs = client.router().deadlineNs();
-            return toRegions(part, concurrency, () -> untilNs, request);
+            return toRegions(part, concurrency, spans, () -> untilNs, request);
         }
         return client.group(part, key -> key.getKey().toByteArray(), deadlineNs.getAsLong())
                 .thenCompose(groups -> {
                     List<Supplier<CompletableFuture<Void>>> requests = new ArrayList<>();
-                    groups.forEach((route, keys) -> requests.add(() -> request.send(route, keys, deadlineNs.getAsLong())
-                            .thenCompose(done -> done
-                                    ? CompletableFuture.completedFuture(null)
-                                    : client.regroup(
-                                            deadlineNs.getAsLong(), () -> toRegions(keys, 1, deadlineNs, request)))));
+                    for (Target target : targets(groups, spans)) {
+                        requests.add(() -> request.send(target, deadlineNs.getAsLong())
+                                .thenCompose(left -> left.isEmpty()
+                                        ? CompletableFuture.completedFuture(null)
+                                        : client.regroup(
+                                                deadlineNs.getAsLong(),
+                                                () -> toRegions(
+                                                        left,
+                                                        target.spansRegions ? concurrency : 1,
+                                                        false,
+                                                        deadlineNs,
+                                                        request))));
+                    }
                     return MessageGroup.run(() -> ConcurrentRequests.run(requests, concurrency));
                 });
+    }
+
+    private static List<Target> targets(Map<Route, List<Mutation>> groups, boolean spans) {
+        List<Target> targets = new ArrayList<>();
+        Map<Long, Target> byStore = new TreeMap<>();
+        groups.forEach((route, keys) -> {
+            Target target = new Target(route, keys, false);
+            long storeId = route.leaderStoreId();
+            if (spans && storeId != 0) {
+                byStore.merge(storeId, target, CommitBatcher::join);
+            } else {
+                targets.add(target);
+            }
+        });
+        targets.addAll(byStore.values());
+        return targets;
+    }
+
+    private static Target join(Target first, Target next) {
+        first.keys.addAll(next.keys);
+        // A stale route may overlap another one.
+        first.keys.sort(Comparator.comparing(Mutation::getKey, ByteString.unsignedLexicographicalComparator()));
+        return new Target(first.route, first.keys, true);
     }
 
     /** Divides keys into parts of limited size. A part has at least one key of any size. */

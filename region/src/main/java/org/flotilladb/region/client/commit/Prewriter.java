@@ -18,10 +18,10 @@ import org.flotilladb.proto.PrewriteRequest;
 import org.flotilladb.proto.PrewriteResponse;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.client.buffer.WriteBuffer;
+import org.flotilladb.region.client.commit.CommitBatcher.Target;
 import org.flotilladb.region.client.common.RetryBackoff;
 import org.flotilladb.region.client.lock.LockErrors;
 import org.flotilladb.region.client.lock.LockResolver;
-import org.flotilladb.region.client.routing.RegionCache.Route;
 import org.flotilladb.region.client.routing.RegionClient;
 
 /**
@@ -187,23 +187,18 @@ final class Prewriter {
                 true,
                 null,
                 this::deadlineNs,
-                (route, keys, untilNs) -> lock(
-                        route,
-                        keys,
-                        protocol,
-                        new RetryBackoff(client.environment().random())));
+                (target, untilNs) -> lock(
+                        target, protocol, new RetryBackoff(client.environment().random())));
     }
 
-    /**
-     * Prewrites keys of one Region.
-     *
-     * @return false if the Region has changed
-     */
-    private CompletableFuture<Boolean> lock(Route route, List<Mutation> keys, Protocol protocol, RetryBackoff backoff) {
-        PrewriteRequest.Builder request = request(keys);
-        protocol.prepare(request, keys);
+    /** Sends one prewrite, and completes with the keys that must be grouped by Region again. */
+    private CompletableFuture<List<Mutation>> lock(Target target, Protocol protocol, RetryBackoff backoff) {
+        PrewriteRequest.Builder prewrite = request(target.keys());
+        protocol.prepare(prewrite, target.keys());
+        RegionRequest.Builder request =
+                RegionRequest.newBuilder().setPrewrite(prewrite).setSpansRegions(target.spansRegions());
         return client.router()
-                .call(route, RegionRequest.newBuilder().setPrewrite(request), deadlineNs, this::extendDeadline)
+                .call(target.route(), request, deadlineNs, this::extendDeadline)
                 .thenCompose(result -> {
                     if (result.maybeExecuted()) {
                         maybeExecuted = true;
@@ -211,23 +206,32 @@ final class Prewriter {
                     if (result.failure() != null) {
                         return CompletableFuture.failedFuture(result.failure());
                     }
+                    List<Mutation> left = target.keysLeft(result);
                     if (result.regroup()) {
-                        return CompletableFuture.completedFuture(false);
+                        return CompletableFuture.completedFuture(left);
                     }
                     PrewriteResponse response = result.response().getPrewrite();
                     if (response.getOnePhaseCommitTs() > 0) {
                         // An earlier attempt in one phase has committed the transaction, or another client has found
-                        // all locks of
-                        // an async commit.
+                        // all locks of an async commit.
                         committedTs = response.getOnePhaseCommitTs();
-                        return CompletableFuture.completedFuture(true);
+                        return CompletableFuture.completedFuture(List.of());
                     }
-                    if (response.getErrorsCount() > 0) {
-                        return awaitLocks(response, backoff).thenCompose(free -> lock(route, keys, protocol, backoff));
+                    if (response.getErrorsCount() > 0 && !target.spansRegions()) {
+                        return awaitLocks(response, backoff).thenCompose(free -> lock(target, protocol, backoff));
                     }
-                    protocol.locked(keys, response);
-                    extendDeadline();
-                    return CompletableFuture.completedFuture(true);
+                    List<Mutation> locked = left.isEmpty()
+                            ? target.keys()
+                            : target.keys().stream()
+                                    .filter(key -> !left.contains(key))
+                                    .toList();
+                    if (!locked.isEmpty()) {
+                        protocol.locked(locked, response);
+                        extendDeadline();
+                    }
+                    return response.getErrorsCount() == 0
+                            ? CompletableFuture.completedFuture(left)
+                            : awaitLocks(response, backoff).thenApply(free -> left);
                 });
     }
 

@@ -333,7 +333,7 @@ public final class CommandExecutor {
         for (int i = 0; i < keys.size(); i++) {
             LatchedKey key = keys.get(i);
             KeyError error =
-                    MvccCommands.commit(store.data(), key.key(), locks.get(i), startTs, request.getCommitTs(), writes);
+                    MvccCommands.commit(txn.reader(), key.key(), locks.get(i), startTs, request.getCommitTs(), writes);
             if (error != null
                     && !request.getWithPrimary()
                     && !error.getAborted().isEmpty()

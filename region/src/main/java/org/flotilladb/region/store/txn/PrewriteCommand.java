@@ -303,10 +303,7 @@ final class PrewriteCommand {
     private void lockForAsyncCommit() {
         KeyLatches.Hold hold = new KeyLatches.Hold(startTs, 0);
         txn.latches.acquire(keys, hold);
-        boolean missesReads = store.failPoints().hit("async-max-ts-unseen")
-                || (store.failPoints().hit("async-shared-max-ts-unseen")
-                        && keys.stream().allMatch(LatchedKey::shared));
-        long minCommitTs = commitTs(missesReads ? 0 : txn.maxTs());
+        long minCommitTs = store.failPoints().hit("async-max-ts-unseen") ? commitTs(0) : commitTs(txn.maxTs());
         hold.commitTs = store.failPoints().hit("async-latches-invisible") ? KeyLatches.INVISIBLE : minCommitTs;
         byte[] primary = request.getPrimary().toByteArray();
         MvccCommands.Writes writes = new MvccCommands.Writes();
