@@ -51,7 +51,7 @@ public class UpgradeOutbox {
         }
     }
 
-    /** A RESET has no row, so the listener would fail at it for good. */
+    /** A RESET has no row, so the listener would fail at it each time. */
     private static void receive(Connection connection, Changes.Batch batch) throws SQLException {
         StringBuilder ids = new StringBuilder("(0)");
         for (Changes.Change change : batch) {

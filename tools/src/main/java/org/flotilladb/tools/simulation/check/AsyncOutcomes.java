@@ -15,7 +15,7 @@ import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the async commits in the committed entries of all Regions. Whoever asks for the outcome of one, and whenever, must get the
+ * Follows the async commits in the committed entries of all Regions. Each question for the outcome of one, at any time, must get the
  * same answer. Few runs have a recovery at the moment at which it would go wrong, so this class checks what it could find.
  */
 final class AsyncOutcomes {
