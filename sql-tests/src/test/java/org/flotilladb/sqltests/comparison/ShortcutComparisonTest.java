@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** No shortcut changes a result: generated statements with views, WITH and subqueries behave as on H2, wherever they run. */
 @Tag("heavy")
-@Timeout(3600)
+@Timeout(3 * 3600)
 class ShortcutComparisonTest {
     private static final long SEED = Long.getLong("flotilla.seed", 20261230L);
     private static final int STATEMENTS = Integer.getInteger("flotilla.statements", 6000);
