@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.flotilladb.console.ConsoleServer;
@@ -70,6 +71,7 @@ final class DemoCommand implements Callable<Integer> {
                 System.err.println("Loading sample data into " + url + " ...");
                 long startNs = System.nanoTime();
                 new SampleData(seed, customers).load(connection);
+                split(connection);
                 System.err.println(String.format(
                         Locale.ROOT,
                         "Loaded customers, products, orders and order_lines in %.1f s.",
@@ -89,6 +91,14 @@ final class DemoCommand implements Callable<Integer> {
                                 + " people DESC;\n  SHOW TABLES;");
             }
             return ShellCommand.runStandardInput(connection, url);
+        }
+    }
+
+    /** So little data would stay in one Region, and the demo shows how several ones are led and moved. */
+    private static void split(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("CALL FLOTILLA_SPLIT('PRODUCTS', 1)");
+            statement.execute("CALL FLOTILLA_SPLIT('ORDERS', 1)");
         }
     }
 

@@ -117,11 +117,8 @@ public final class SampleData {
         BigDecimal[] prices = loadProducts(connection);
         loadOrders(connection, prices);
         connection.setAutoCommit(true);
+        // This table is created last. It marks the load as complete.
         try (Statement statement = connection.createStatement()) {
-            // So little data would stay in one Region, and the demo shows how several ones are led and moved.
-            statement.execute("CALL FLOTILLA_SPLIT('PRODUCTS', 1)");
-            statement.execute("CALL FLOTILLA_SPLIT('ORDERS', 1)");
-            // This table is created last. It marks the load as complete.
             statement.execute("CREATE TABLE sample_data (customers INT, products INT, orders INT)");
             statement.execute("INSERT INTO sample_data VALUES (" + customers + ", " + products + ", " + orders + ")");
         }
