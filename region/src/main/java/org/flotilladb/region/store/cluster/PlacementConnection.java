@@ -290,6 +290,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
      * The version that limits what this Store may send to others and write to logs. See {@link ClusterVersion}. It
      * never decreases. Any thread.
      */
+    @Override
     public int clusterVersion() {
         return Math.max(clusterVersion, host.clusterVersion());
     }

@@ -3,6 +3,7 @@ package org.flotilladb.region.store.maintenance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.PlacementResponse;
 import org.flotilladb.proto.RegionHeartbeat;
 import org.flotilladb.region.runtime.Clock;
@@ -33,6 +34,7 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
     private final SplitChecker splits;
     private final SafePointPropagator safePoints;
     private final RegionHeartbeatSender reports;
+    private final RegionHeartbeatSender.Audience audience;
     private long ticks;
     private long lastCheckedId;
 
@@ -52,6 +54,7 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
         this.settings = settings;
         this.clock = clock;
         this.regions = regions;
+        this.audience = audience;
         splits = new SplitChecker(settings.splits(), work, counters, this::changed, audience);
         this.safePoints = safePoints;
         reports = new RegionHeartbeatSender(audience, this, settings.splits().handyBytes() / SMALL_PART, onResponse);
@@ -147,6 +150,8 @@ public final class RegionMaintenance implements ReplicaRegistry.Watcher, RegionH
                 ? null
                 : peer.heartbeat(settings.members().peerDownNs())
                         .addAllSplitKeys(splits.keys(peer))
+                        .setUnmeasured(
+                                !peer.load().isMeasured() && audience.clusterVersion() >= ClusterVersion.REGION_SIZES)
                         .build();
     }
 

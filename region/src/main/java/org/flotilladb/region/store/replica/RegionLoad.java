@@ -315,7 +315,6 @@ public final class RegionLoad {
     /** Adds the size and the rates to a heartbeat. */
     public void report(RegionHeartbeat.Builder report) {
         report.setSizeBytes(size.bytes)
-                .setUnmeasured(!measured)
                 .setKeys(size.keys)
                 .setReadsPerSecond(reads.perSecond())
                 .setWritesPerSecond(writes.perSecond());
