@@ -71,7 +71,9 @@ final class DemoCommand implements Callable<Integer> {
                 System.err.println("Loading sample data into " + url + " ...");
                 long startNs = System.nanoTime();
                 new SampleData(seed, customers).load(connection);
-                split(connection);
+                if (otherUrl == null) {
+                    split(connection);
+                }
                 System.err.println(String.format(
                         Locale.ROOT,
                         "Loaded customers, products, orders and order_lines in %.1f s.",
