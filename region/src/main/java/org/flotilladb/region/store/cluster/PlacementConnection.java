@@ -33,7 +33,6 @@ import org.flotilladb.proto.StoreLoad;
 import org.flotilladb.proto.StorePhase;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.proto.TimestampRequest;
-import org.flotilladb.region.placement.engine.view.PlacementPolicy;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.StorageException;
@@ -74,7 +73,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private StoreLoad load = StoreLoad.getDefaultInstance();
     private boolean overloaded;
     private boolean leadersSpread;
-    /** 0 until the Placement Driver has named it, which one of an older release never does. */
+    /** 0 until a Placement Driver of this release has named it. No Region is split for its size until then. */
     private long clusterSplitBytes;
 
     private volatile int clusterVersion;
@@ -426,7 +425,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     @Override
     public long splitBytes() {
         long bytes = settings.splits().maxBytes() > 0 ? settings.splits().maxBytes() : clusterSplitBytes;
-        return bytes > 0 ? bytes : PlacementPolicy.DEFAULT.maxRegionBytes();
+        return bytes > 0 ? bytes : Long.MAX_VALUE;
     }
 
     /** Sends the heartbeat of this Store once a second. The response has the state of the cluster. */

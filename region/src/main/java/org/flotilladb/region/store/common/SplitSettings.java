@@ -1,7 +1,5 @@
 package org.flotilladb.region.store.common;
 
-import org.flotilladb.region.placement.engine.view.PlacementPolicy;
-
 /**
  * The limits above which a Store proposes to split a Region.
  *
@@ -13,6 +11,8 @@ import org.flotilladb.region.placement.engine.view.PlacementPolicy;
  */
 public record SplitSettings(long maxBytes, long maxRequestsPerSecond) {
     public static final SplitSettings DEFAULT = new SplitSettings(0, 20_000);
+
+    private static final long HANDY_BYTES = 96L << 20;
 
     public SplitSettings {
         if (maxBytes < 0 || maxRequestsPerSecond < 2) {
@@ -28,7 +28,6 @@ public record SplitSettings(long maxBytes, long maxRequestsPerSecond) {
 
     /** The size of a Region that is handled as a whole without a long wait. Larger ones are scanned in parts, or slowly. */
     public long handyBytes() {
-        long usualBytes = PlacementPolicy.DEFAULT.spreadRegionBytes();
-        return maxBytes == 0 ? usualBytes : Math.min(maxBytes, usualBytes);
+        return maxBytes == 0 ? HANDY_BYTES : Math.min(maxBytes, HANDY_BYTES);
     }
 }
