@@ -53,7 +53,7 @@ class ClusterCommandErrorsTest {
             })
     void invalidCommandPrintsOneMessage(int code, String command, String words) {
         CapturedMain run = CapturedMain.run(("cluster " + URL + " " + command).split(" "));
-        assertEquals(code, run.code(), run.err());
+        assertEquals(code, run.code(), run.out() + run.err());
         assertEquals("", run.out());
         assertTrue(run.err().startsWith("flotilla: "), run.err());
         assertEquals(1, run.err().lines().count(), run.err());

@@ -197,6 +197,11 @@ final class AdminRequestHandler {
             failed.accept(PlacementErrors.refused(wrong));
             return;
         }
+        if (request.getState() == StoreState.STORE_GONE && steering.awaitsFirstHeartbeat(request.getStoreId())) {
+            failed.accept(PlacementErrors.notReady(
+                    "Store " + Long.toHexString(request.getStoreId()) + " may still run: it has not reported yet"));
+            return;
+        }
         log.propose(
                 PlacementEntry.newBuilder()
                         .addStores(StoreChange.newBuilder()

@@ -60,6 +60,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A cluster of one real node in virtual time. The test registers further Stores with its Placement Driver. */
 class PlacementGroupTest {
+    private static final long UNRESPONSIVE_MS = 10_000;
     private static final String ADDRESS = "first:7411";
 
     private final SimTime time = new SimTime(new SeededRandom(1), new EventHash());
@@ -224,6 +225,7 @@ class PlacementGroupTest {
         assertTrue(why.contains("Store " + Long.toHexString(id) + " already"), why);
         assertTrue(refusal(join(ADDRESS, ++tokens)).getMessage().contains("already"));
         // Its Store is marked as gone, so the address can be used again.
+        run(UNRESPONSIVE_MS);
         ask(state(id, StoreState.STORE_GONE));
         assertNotEquals(id, joined("second:7411"));
     }
@@ -456,6 +458,20 @@ class PlacementGroupTest {
         assertTrue(refusal(state(second, StoreState.STORE_GONE)).getMessage().contains("is alive"));
         refusal(state(4711, StoreState.STORE_DRAINING));
         refusal(state(second, StoreState.STORE_REMOVED));
+    }
+
+    @Test
+    void storeThatHadNoTimeToReportIsNotGoneYet() {
+        long running = joined("second:7411");
+        long lost = joined("third:7411");
+        assertTrue(ask(state(running, StoreState.STORE_GONE)).getError().getNotReady());
+        assertTrue(ask(state(lost, StoreState.STORE_GONE)).getError().getNotReady());
+
+        run(UNRESPONSIVE_MS);
+        beat(running, "second:7411", 0);
+
+        assertTrue(refusal(state(running, StoreState.STORE_GONE)).getMessage().contains("is alive"));
+        assertFalse(ask(state(lost, StoreState.STORE_GONE)).hasError());
     }
 
     @Test

@@ -244,6 +244,15 @@ public final class AdminOperators {
         };
     }
 
+    /**
+     * Whether the Store has had no time yet to report to this leader, as after an election or a join. Nobody knows then
+     * whether it runs.
+     */
+    public boolean awaitsFirstHeartbeat(long storeId) {
+        StoreView store = cluster.store(storeId);
+        return !store.hasHeartbeat() && !cluster.isUnresponsive(store);
+    }
+
     /** The error message for a Store that was removed from the cluster. */
     public static String hasLeft(long storeId) {
         return "Store " + Long.toHexString(storeId)
