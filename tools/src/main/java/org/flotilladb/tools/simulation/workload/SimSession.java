@@ -1,7 +1,9 @@
 package org.flotilladb.tools.simulation.workload;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -303,6 +305,12 @@ public final class SimSession {
     // ---- numbers ---------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> transfer(Transaction t, Op op, int fromBranch, int toBranch) {
+        return transfer(t, op, fromBranch, toBranch, Map.of());
+    }
+
+    /** @param lockedValues what the locks of this statement have returned. It may be newer than its reads, and then takes their place */
+    private CompletableFuture<Void> transfer(
+            Transaction t, Op op, int fromBranch, int toBranch, Map<String, byte[]> lockedValues) {
         String from = WorkloadKeys.account(fromBranch, random.nextInt(WorkloadKeys.ACCOUNTS));
         String to = WorkloadKeys.account(toBranch, random.nextInt(WorkloadKeys.ACCOUNTS));
         long amount = 1 + random.nextInt(20);
@@ -315,8 +323,8 @@ public final class SimSession {
                 .thenCompose(values ->
                         (shortcuts.nextInt(8) == 0 ? t.lockUnchanged(keys) : DONE).thenApply(locked -> values))
                 .thenAccept(values -> {
-                    Cell source = seen(op, values.get(0));
-                    Cell target = seen(op, values.get(1));
+                    Cell source = seen(op, lockedValues.getOrDefault(from, values.get(0)));
+                    Cell target = seen(op, lockedValues.getOrDefault(to, values.get(1)));
                     change(t, op, from, source, -amount);
                     if (takeBack) {
                         long mark = t.mark();
@@ -350,10 +358,14 @@ public final class SimSession {
 
     /** A transfer that shares one key with all other orders, and may lock an account that it does not write. */
     private CompletableFuture<Void> order(Transaction t, Op op) {
-        byte[] account = WorkloadKeys.bytes(WorkloadKeys.account(branch(), random.nextInt(WorkloadKeys.ACCOUNTS)));
-        CompletableFuture<?> locked =
-                random.nextInt(2) == 0 ? DONE : t.lock(account, LOCK_WAIT_MS).thenAccept(value -> seen(op, value));
-        return locked.thenCompose(done -> transfer(t, op, branch(), branch()))
+        String account = WorkloadKeys.account(branch(), random.nextInt(WorkloadKeys.ACCOUNTS));
+        CompletableFuture<Map<String, byte[]>> locked = random.nextInt(2) == 0
+                ? CompletableFuture.completedFuture(Map.of())
+                : t.lock(WorkloadKeys.bytes(account), LOCK_WAIT_MS).thenApply(value -> {
+                    seen(op, value);
+                    return Collections.singletonMap(account, value);
+                });
+        return locked.thenCompose(values -> transfer(t, op, branch(), branch(), values))
                 .thenRun(() -> t.lockShared(WorkloadKeys.bytes(WorkloadKeys.branch(0) + "ks")));
     }
 
