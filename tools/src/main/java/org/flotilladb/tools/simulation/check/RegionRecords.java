@@ -57,12 +57,13 @@ public final class RegionRecords {
     }
 
     /**
-     * Whether the first of two records with the same epoch has a later safe point, or a fence that the second one does
-     * not have.
+     * Whether the first of two records with the same epoch has a later safe point, or a fence or a mark of its start that the
+     * second one does not have.
      */
     private static boolean hasMore(Region one, Region other) {
         return one.getSafePoint() > other.getSafePoint()
                 || one.getClosedSafePoint() > other.getClosedSafePoint()
+                || (one.getKeepsStart() && !other.getKeepsStart())
                 || one.getFencesList().stream().anyMatch(fence -> !hasHadFence(other, fence));
     }
 
