@@ -245,8 +245,8 @@ public final class AdminOperators {
     }
 
     /**
-     * Whether the Store has had no time yet to report to this leader, as after an election or a join. Nobody knows then
-     * whether it runs.
+     * Whether the Store has had no time yet to report to this leader, as after an election or a join. The leader cannot
+     * tell then whether it runs.
      */
     public boolean awaitsFirstHeartbeat(long storeId) {
         StoreView store = cluster.store(storeId);
