@@ -305,7 +305,7 @@ public final class SimSession {
     // ---- numbers ---------------------------------------------------------------------------------------------------
 
     private CompletableFuture<Void> transfer(Transaction t, Op op, int fromBranch, int toBranch) {
-        return transfer(t, op, fromBranch, toBranch, Map.of());
+        return transfer(t, op, fromBranch, toBranch, Collections.emptyMap());
     }
 
     /** @param lockedValues what the locks of this statement have returned. It may be newer than its reads, and then takes their place */
@@ -360,7 +360,7 @@ public final class SimSession {
     private CompletableFuture<Void> order(Transaction t, Op op) {
         String account = WorkloadKeys.account(branch(), random.nextInt(WorkloadKeys.ACCOUNTS));
         CompletableFuture<Map<String, byte[]>> locked = random.nextInt(2) == 0
-                ? CompletableFuture.completedFuture(Map.of())
+                ? CompletableFuture.completedFuture(Collections.emptyMap())
                 : t.lock(WorkloadKeys.bytes(account), LOCK_WAIT_MS).thenApply(value -> {
                     seen(op, value);
                     return Collections.singletonMap(account, value);
