@@ -79,6 +79,11 @@ final class LogSyncer {
         return requested > synced;
     }
 
+    /** Whether this Store leads under load with few processors. Larger batches then gain more than an overlap. */
+    boolean lacksProcessors() {
+        return settings.savesSwitches() && !hasLargeRequest && hasLed && meanEntries > BUSY_ENTRIES;
+    }
+
     void count(RegionRequest command) {
         if (command.hasLockKeys()) {
             locks = Math.min(locks + 1, MAX_COUNTED_LOCKS);
@@ -105,11 +110,7 @@ final class LogSyncer {
         meanLocks += (locks - meanLocks) / MEAN_PARTS;
         locks = 0;
         // A transaction would wait for an fsync with each of its locks, while it holds the earlier ones.
-        boolean staysInLoop = settings.savesSwitches()
-                && !hasLargeRequest
-                && hasLed
-                && meanEntries > BUSY_ENTRIES
-                && meanLocks < meanEntries;
+        boolean staysInLoop = lacksProcessors() && meanLocks < meanEntries;
         loop.excludeCallers(staysInLoop || hasLargeRequest);
         if (later && !staysInLoop && settings.syncThreads() != null) {
             write(batch);

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import org.flotilladb.proto.RegionRequest;
+import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
@@ -29,6 +30,7 @@ final class RoundProcessor {
     private final ReplicaRegistry regions;
     private final RaftOutbox messages;
     private final LogSyncer syncer;
+    private final MajorityWait majority;
 
     /** The groups that take part in the current round. */
     private final TreeMap<Long, RaftGroup> touched = new TreeMap<>();
@@ -50,6 +52,7 @@ final class RoundProcessor {
         this.regions = regions;
         this.messages = messages;
         this.syncer = syncer;
+        this.majority = new MajorityWait(resources.clock()::nanoTime);
     }
 
     /** Includes a group in the current round, because it may have work. */
@@ -98,7 +101,27 @@ final class RoundProcessor {
             syncer.syncNow();
             run();
         }
-        run();
+        if (isLast || !waitsForMajority()) {
+            run();
+        }
+    }
+
+    /** Whether the round is left to the acknowledgment that commits the last batch. Any later input ends a wait that is too long. */
+    private boolean waitsForMajority() {
+        majority.observe(syncer.synced());
+        if (!majority.isWorthIt() || syncer.synced() < syncer.written() || hosted.hasLeaving()) {
+            return false;
+        }
+        // The leader's own acknowledgment may be the one that commits.
+        releaseSynced();
+        for (RaftGroup group : touched.values()) {
+            // Two Stores that lead and follow each other must not wait for one another.
+            if (!group.node().isLeader() || group.hasUnapplied() || group.isRemoved()) {
+                return false;
+            }
+        }
+        resources.counters().count(StoreCounter.ROUNDS_DEFERRED);
+        return true;
     }
 
     /** Runs one round. Publishes the leases at its end. */
@@ -157,6 +180,7 @@ final class RoundProcessor {
     private boolean writeReady() {
         regions.answerUnlogged();
         releaseSynced();
+        majority.observe(syncer.synced());
         regions.merges().catchUp();
         List<RaftGroup> ready = new ArrayList<>();
         for (RaftGroup group : touched.values()) {
@@ -172,14 +196,14 @@ final class RoundProcessor {
         boolean sync = false;
         int entries = 0;
         boolean later = true;
-        boolean leads = false;
+        RaftGroup leader = null;
         boolean applies = false;
         for (RaftGroup group : ready) {
             if (group.collect(batch, hosted::send)) {
                 sync = true;
                 entries += group.newEntries();
                 later &= group.maySyncLater();
-                leads |= group.node().isLeader();
+                leader = group.node().isLeader() ? group : leader;
             }
             applies |= group.hasUnapplied();
         }
@@ -187,7 +211,10 @@ final class RoundProcessor {
         hosted.beginInstalls(ready);
         if (!batch.isEmpty()) {
             if (sync) {
-                syncer.writeDurably(batch, entries, later, leads);
+                syncer.writeDurably(batch, entries, later, leader != null);
+                if (leader != null && syncer.lacksProcessors()) {
+                    observeCommit(leader.node());
+                }
             } else {
                 syncer.write(batch);
             }
@@ -209,6 +236,11 @@ final class RoundProcessor {
             group.finish();
         }
         return true;
+    }
+
+    private void observeCommit(RawNode leader) {
+        long index = leader.lastIndex();
+        majority.wrote(syncer.written(), () -> leader.commitIndex() >= index);
     }
 
     /**

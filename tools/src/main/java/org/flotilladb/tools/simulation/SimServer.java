@@ -388,6 +388,7 @@ final class SimServer {
         if (store != null) {
             world.faults().add("peer hibernated", store.counters().get(StoreCounter.PEERS_HIBERNATED));
             world.faults().add("hibernated peer woken", store.counters().get(StoreCounter.PEERS_WOKEN));
+            world.faults().add("round deferred", store.counters().get(StoreCounter.ROUNDS_DEFERRED));
         }
     }
 
