@@ -3,7 +3,7 @@
 scratch=$(mktemp -d)
 background_jobs=()
 trap 'for job in "${background_jobs[@]}"; do kill -- "-$job" 2>/dev/null || true; done; rm -rf "$scratch"' EXIT
-touch "$scratch"/{began,notes,summary,classes,methods,times}
+touch "$scratch"/{began,mark,notes,summary,classes,methods,times}
 
 # Prints the comment at the beginning of a script.
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' "$1"; }
@@ -15,7 +15,7 @@ require_known() { # known names, names
   done
 }
 
-# Says now and in the summary what was not tested.
+# Says now and in the summary what was not tested, or why the budget was not kept.
 note() {
   echo "!!!! $1"
   echo "$1" >>"$scratch/notes"
@@ -78,7 +78,7 @@ stage() { # name, function
   local begin=$SECONDS run failed skipped
   echo "==== $1"
   result=ok
-  touch "$scratch/mark"
+  echo "$1" >"$scratch/mark"
   rm -f "$scratch/expects-tests"
   set +e
   FLOTILLA_TEST_TIMES=$scratch/$1.tests timed "$scratch/times" "$1" "$2"
