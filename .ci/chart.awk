@@ -1,23 +1,22 @@
-# Draws the table of the three instances in docs/performance.md as SVG. .ci/figures calls it.
+# Draws the table of the three sizes in docs/performance.md as SVG. .ci/figures calls it.
 # The scale is logarithmic, so that half the speed has a bar as long as twice the speed.
 BEGIN {
   FS = " *\\| *"
-  left = 300
+  left = 220
   lowest = highest = 1
 }
 /^<!-- / { split($0, mark, " "); part = mark[2] }
-part == "application" && $5 + 0 > 0 {
+part == "growth" && $6 + 0 > 0 {
   bars++
-  split($2, name, ": |, ")
-  group[bars] = name[1]; label[bars] = name[2]; ratio[bars] = $5
-  if ($5 + 0 > highest) highest = $5 + 0
-  if ($5 + 0 < lowest) lowest = $5 + 0
+  group[bars] = $2 " rows"; label[bars] = $3; ratio[bars] = $6
+  if ($6 + 0 > highest) highest = $6 + 0
+  if ($6 + 0 < lowest) lowest = $6 + 0
 }
 function text(x, y, attributes, words) {
   body = body sprintf("<text x=\"%.0f\" y=\"%d\"%s>%s</text>\n", x, y, attributes, words)
 }
 END {
-  unit = 330 / log(highest / lowest)
+  unit = 410 / log(highest / lowest)
   equal = left - unit * log(lowest)
   text(12, 22, " font-size=\"15\" font-weight=\"bold\"", "Three instances that read and write: speed as a multiple of PostgreSQL")
   y = 30

@@ -16,6 +16,9 @@ import org.HdrHistogram.Histogram;
  * and a value for each figure. Arguments: the seconds of the warm-up (0: only the first minute), the options of the JVMs, and the URLs.
  */
 public final class ApplicationBenchmark {
+    /** Another kind of request needs other compiled code, and other rows in the caches. */
+    private static final int LONGEST_CHANGE_OF_PHASE_SECONDS = 30;
+
     private final List<Process> instances = new ArrayList<>();
 
     /** The latencies of all instances in microseconds. */
@@ -72,7 +75,7 @@ public final class ApplicationBenchmark {
         run(instances, "ORDERS " + warmUpSeconds);
         for (String kind : List.of("Orders", "Updates", "Pages")) {
             String phase = kind.toUpperCase(Locale.ROOT);
-            run(instances, phase + " " + warmUpSeconds / 6);
+            run(instances, phase + " " + Math.min(warmUpSeconds / 3, LONGEST_CHANGE_OF_PHASE_SECONDS));
             print(
                     "Warm: " + kind.toLowerCase(Locale.ROOT) + " a second",
                     run(instances, phase + " 10").count() / 10.0);

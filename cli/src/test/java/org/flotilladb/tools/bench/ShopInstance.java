@@ -31,7 +31,7 @@ public final class ShopInstance {
     static final String ANSWER = "latencies ";
 
     private static final int CONNECTIONS = 5;
-    private static final int CUSTOMERS = 100_000;
+    private static final int CUSTOMERS = Integer.getInteger("shop.customers", 100_000);
     private static final int CUSTOMERS_IN_TOWN = 10;
 
     /** The mean pause between the requests of a connection, for 100 requests a second at this instance. */
