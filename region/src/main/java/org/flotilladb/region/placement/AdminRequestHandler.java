@@ -192,14 +192,9 @@ final class AdminRequestHandler {
             SetStoreStateRequest request,
             Consumer<PlacementResponse> response,
             Consumer<PlacementError> failed) {
-        String wrong = steering.rejects(request.getStoreId(), request.getState());
-        if (wrong != null) {
-            failed.accept(PlacementErrors.refused(wrong));
-            return;
-        }
-        if (request.getState() == StoreState.STORE_GONE && steering.awaitsFirstHeartbeat(request.getStoreId())) {
-            failed.accept(PlacementErrors.notReady(
-                    "Store " + Long.toHexString(request.getStoreId()) + " may still run: it has not reported yet"));
+        AdminOperators.Outcome check = steering.checkState(request.getStoreId(), request.getState());
+        if (check.refused() != null) {
+            respond(check, response, failed);
             return;
         }
         log.propose(

@@ -223,34 +223,38 @@ public final class AdminOperators {
         return false;
     }
 
-    /** Why a Store must not change to a state, or null. */
-    public String rejects(long storeId, StoreState wanted) {
+    /** Whether a Store may change to a state. Starts no operator. */
+    public Outcome checkState(long storeId, StoreState wanted) {
         StoreView store = cluster.store(storeId);
         if (store == null) {
-            return "there is no Store " + Long.toHexString(storeId) + " in this cluster";
+            return Outcome.refused("there is no Store " + Long.toHexString(storeId) + " in this cluster");
         }
         if (store.state() == StoreState.STORE_REMOVED) {
-            return hasLeft(storeId);
+            return Outcome.refused(hasLeft(storeId));
         }
         return switch (wanted) {
-            case STORE_UP -> null;
+            case STORE_UP -> Outcome.NOTHING;
             case STORE_WITHOUT_LEADERS ->
                 cluster.stores().stream().anyMatch(other -> other != store && cluster.mayAcceptLeaders(other))
-                        ? null
-                        : "no other Store can take over the leaders of " + store.name();
-            case STORE_DRAINING -> rejectsDrain(store);
-            case STORE_GONE -> cluster.isConnected(store) ? rejectsLiveStore(store) : null;
-            default -> "the state of a Store cannot be set to " + wanted;
+                        ? Outcome.NOTHING
+                        : Outcome.refused("no other Store can take over the leaders of " + store.name());
+            case STORE_DRAINING -> {
+                String why = rejectsDrain(store);
+                yield why == null ? Outcome.NOTHING : Outcome.refused(why);
+            }
+            case STORE_GONE -> checkGone(store);
+            default -> Outcome.refused("the state of a Store cannot be set to " + wanted);
         };
     }
 
-    /**
-     * Whether the Store has had no time yet to report to this leader, as after an election or a join. The leader cannot
-     * tell then whether it runs.
-     */
-    public boolean awaitsFirstHeartbeat(long storeId) {
-        StoreView store = cluster.store(storeId);
-        return !store.hasHeartbeat() && !cluster.isUnresponsive(store);
+    private Outcome checkGone(StoreView store) {
+        if (cluster.isConnected(store)) {
+            return Outcome.refused(rejectsLiveStore(store));
+        }
+        // After an election or a join, the Store has had no time yet to report to this leader.
+        return store.hasHeartbeat() || cluster.isUnresponsive(store)
+                ? Outcome.NOTHING
+                : Outcome.later(store.name() + " may still run: it has not reported yet");
     }
 
     /** The error message for a Store that was removed from the cluster. */

@@ -133,10 +133,16 @@ class PlacementEngineTest {
     void newLeaderAcceptsARestartBeforeTheFirstHeartbeats() {
         ModelCluster cluster = fourStoresWithNineRegions();
         cluster.engine.lead(2, cluster.nowNs());
-        assertNull(cluster.engine.steering(cluster.nowNs()).rejects(1, StoreState.STORE_WITHOUT_LEADERS));
+        assertNull(cluster.engine
+                .steering(cluster.nowNs())
+                .checkState(1, StoreState.STORE_WITHOUT_LEADERS)
+                .refused());
 
         long laterNs = cluster.nowNs() + 2 * ModelCluster.SILENT_AFTER_MS * 1_000_000;
-        String why = cluster.engine.steering(laterNs).rejects(1, StoreState.STORE_WITHOUT_LEADERS);
+        String why = cluster.engine
+                .steering(laterNs)
+                .checkState(1, StoreState.STORE_WITHOUT_LEADERS)
+                .refused();
         assertTrue(why.startsWith("no other Store"), why);
     }
 
@@ -150,12 +156,18 @@ class PlacementEngineTest {
     @Test
     void drainIsRejectedWhileReplacementIsUnresponsive() {
         ModelCluster cluster = fourStoresWithNineRegions();
-        assertNull(cluster.engine.steering(cluster.nowNs()).rejects(1, StoreState.STORE_DRAINING));
+        assertNull(cluster.engine
+                .steering(cluster.nowNs())
+                .checkState(1, StoreState.STORE_DRAINING)
+                .refused());
         ModelStore free = cluster.stores.get(4L);
         free.up = false;
         free.changedMs = cluster.nowMs;
         cluster.run(2 * ModelCluster.SILENT_AFTER_MS);
-        String refused = cluster.engine.steering(cluster.nowNs()).rejects(1, StoreState.STORE_DRAINING);
+        String refused = cluster.engine
+                .steering(cluster.nowNs())
+                .checkState(1, StoreState.STORE_DRAINING)
+                .refused();
         assertTrue(refused.contains("2 would remain; start Store 4 at store4:7411, which does not respond"), refused);
     }
 
@@ -327,7 +339,11 @@ class PlacementEngineTest {
         }
 
         private void steer(ModelStore store, StoreState wanted) {
-            if (cluster.engine.steering(cluster.nowNs()).rejects(store.id, wanted) == null
+            if (cluster.engine
+                                    .steering(cluster.nowNs())
+                                    .checkState(store.id, wanted)
+                                    .refused()
+                            == null
                     && !(wanted == StoreState.STORE_GONE && !store.forGood)) {
                 store.state = wanted;
                 cluster.tellStores();
