@@ -101,35 +101,48 @@ final class RoundProcessor {
             syncer.syncNow();
             run();
         }
-        if (isLast || !waitsForMajority()) {
+        if (isLast || !mayWait()) {
             run();
         }
     }
 
-    /** Whether the round is left to the acknowledgment that commits the last batch. Any later input ends a wait that is too long. */
-    private boolean waitsForMajority() {
+    /**
+     * Whether the round is left to a later input, so that new entries share a batch and a message. That input is the end of the running
+     * fsync, or the acknowledgment that commits the last batch. Any other input ends a wait for a majority that is too long.
+     */
+    private boolean mayWait() {
         majority.observe(syncer.synced());
-        if (!majority.isWorthIt() || syncer.synced() < syncer.written() || hosted.hasLeaving()) {
+        if (syncer.isSyncing()) {
+            return syncer.synced() == released && !hasUrgentWork();
+        }
+        if (!majority.isWorthIt() || syncer.synced() < syncer.written()) {
             return false;
         }
         // The leader's own acknowledgment may be the one that commits.
         releaseSynced();
-        for (RaftGroup group : touched.values()) {
-            // Two Stores that lead and follow each other must not wait for one another.
-            if (!group.node().isLeader() || group.hasUnapplied() || group.isRemoved()) {
-                return false;
-            }
+        if (hasUrgentWork() || hasTouchedFollower()) {
+            return false;
         }
         resources.counters().count(StoreCounter.ROUNDS_DEFERRED);
         return true;
     }
 
+    private boolean hasUrgentWork() {
+        for (RaftGroup group : touched.values()) {
+            if (group.hasUnapplied() || group.isRemoved()) {
+                return true;
+            }
+        }
+        return hosted.hasLeaving();
+    }
+
+    /** Two Stores that lead and follow each other must not wait for one another. */
+    private boolean hasTouchedFollower() {
+        return touched.values().stream().anyMatch(group -> !group.node().isLeader());
+    }
+
     /** Runs one round. Publishes the leases at its end. */
     private void run() {
-        if (syncer.isSyncing() && !hasWorkDuringSync()) {
-            // The end of the fsync starts a round. New entries wait for it, so that they share a batch and a message.
-            return;
-        }
         do {
             while (writeReady()) {
                 // A response may have caused new proposals.
@@ -145,15 +158,6 @@ final class RoundProcessor {
         touched.clear();
         messages.flush();
         syncer.start(false);
-    }
-
-    private boolean hasWorkDuringSync() {
-        for (RaftGroup group : touched.values()) {
-            if (group.hasUnapplied() || group.isRemoved()) {
-                return true;
-            }
-        }
-        return syncer.synced() > released || hosted.hasLeaving();
     }
 
     /** Sends the messages whose fsync has ended. The groups may then have entries to commit or apply. */

@@ -3,6 +3,7 @@ package org.flotilladb.tools.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterVersion;
@@ -13,6 +14,7 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LocalReads.Read;
 import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.blocks.BlockMemory;
@@ -38,7 +40,7 @@ final class SimServer {
     private static final long RESERVE_BYTES = 2;
 
     private final SimWorld world;
-    private final boolean isScripted;
+    private BiFunction<Scheduler, RandomSource, CommitSettings> commits;
     private final int id;
     private final String address;
     private final SimLogStore logs;
@@ -77,7 +79,7 @@ final class SimServer {
             SimulationSettings simulation,
             RandomSource random) {
         Supplier<KvStore> memory = simulation.memory();
-        this.isScripted = simulation.isScripted();
+        this.commits = simulation.isScripted() ? (scheduler, draws) -> CommitSettings.IN_LOOP : SimSyncThreads::draw;
         this.initialMember = initialMember;
         this.world = world;
         this.id = id;
@@ -133,6 +135,11 @@ final class SimServer {
     /** Sets whether the disks are full. Then they have either half of the reserve or no free space. */
     void full(boolean now, boolean nothingLeft) {
         usableBytes = !now ? Long.MAX_VALUE : nothingLeft ? 0 : RESERVE_BYTES / 2;
+    }
+
+    /** Selects how the next incarnations run their fsync. */
+    void syncWith(BiFunction<Scheduler, RandomSource, CommitSettings> selection) {
+        commits = selection;
     }
 
     /** Starts an incarnation. */
@@ -197,11 +204,10 @@ final class SimServer {
     }
 
     private void open(RandomSource life, FailPoints failPoints) {
-        CommitSettings commits = isScripted ? CommitSettings.IN_LOOP : SimSyncThreads.draw(node, life.fork("syncs"));
         Store opened;
         try {
             opened = new Store(
-                    settings(failPoints).withCommits(commits),
+                    settings(failPoints).withCommits(commits.apply(node, life.fork("syncs"))),
                     node,
                     node,
                     life.fork("store"),

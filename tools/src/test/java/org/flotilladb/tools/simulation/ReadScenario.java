@@ -40,10 +40,14 @@ abstract class ReadScenario {
             settings = settings.withBug(bug);
         }
         world = new SimWorld(settings);
+        world.servers().forEach(this::prepare);
         world.form();
         client = world.clients().get(0).client();
         write(0);
     }
+
+    /** Is called before the node starts. */
+    void prepare(SimServer server) {}
 
     void pass(long ms) {
         world.runUntil(world.time().nowNs() + ms * MS, () -> false);
