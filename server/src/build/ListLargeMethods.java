@@ -24,8 +24,9 @@ final class ListLargeMethods {
     /** The compiler searches the list at each call that it compiles, so it has only code that each statement or commit may run. */
     private static final Pattern CLASSES = Pattern.compile(String.join(
             "|",
-            "org/flotilladb/driver/(jdbc|keyspace)/.*",
+            "org/flotilladb/driver/(cluster|jdbc|keyspace)/.*",
             "org/flotilladb/engine/internal/(activity|catalog|h2|sequence|session|table|txn)/.*",
+            "org/flotilladb/engine/internal/mirror/(AdminPasswords|AuthenticatedUsers).*",
             "org/flotilladb/engine/internal/pushdown/(PushdownCursor|ScanPushdown|SearchPlan)",
             "org/flotilladb/region/(client|group|runtime|storage/rocksdb)/.*",
             "org/flotilladb/region/placement/(PlacementGroup|Timestamp|SequenceRanges)[^/]*",
@@ -44,6 +45,10 @@ final class ListLargeMethods {
             "java/util/concurrent/(CompletableFuture|Concurrent(HashMap|SkipListMap|LinkedQueue)|ScheduledThreadPoolExecutor)[^/]*",
             "java/lang/ThreadLocal.ThreadLocalMap",
             "sun/nio/ch/(SocketChannelImpl|IOUtil)"));
+
+    /** Classes of those packages that no statement runs. */
+    private static final Pattern RARE_CLASSES =
+            Pattern.compile(".*/(ActivePeers|HibernationManager|StoreFailureDetector|StalenessFunction|AdminNames)\\b.*");
 
     private static final Set<String> METHODS = new TreeSet<>();
 
@@ -71,7 +76,8 @@ final class ListLargeMethods {
             for (Path file : (Iterable<Path>) files::iterator) {
                 String name = root.relativize(file).toString().replace(File.separatorChar, '/');
                 if (name.endsWith(".class")
-                        && CLASSES.matcher(name).region(0, name.lastIndexOf('.')).matches()) {
+                        && CLASSES.matcher(name).region(0, name.lastIndexOf('.')).matches()
+                        && !RARE_CLASSES.matcher(name).matches()) {
                     addMethods(Files.readAllBytes(file));
                 }
             }

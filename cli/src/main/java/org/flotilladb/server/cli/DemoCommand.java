@@ -14,7 +14,6 @@ import org.flotilladb.console.ConsoleServer;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.connect.ConnectionOptions;
-import org.flotilladb.server.cli.demo.SampleData;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 

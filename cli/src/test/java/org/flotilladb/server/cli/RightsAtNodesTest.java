@@ -26,7 +26,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.flotilladb.base.ReservedPorts;
 import org.flotilladb.driver.DatabaseAccess;
-import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.OpenSession;

@@ -6,7 +6,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import org.flotilladb.driver.keyspace.CancellableWait;
+import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.engine.MovableSession;
 import org.flotilladb.engine.SqlSession;
 import org.flotilladb.proto.CallerThread;

@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.proto.AuditRequest;
 import org.slf4j.Logger;

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.engine.keyspace.InstanceChannel;
 import org.flotilladb.engine.keyspace.InstanceChannel.LockWaiter;
 import org.flotilladb.proto.Envelope;

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.SessionResponse;
 import org.flotilladb.region.client.Transaction;
-import org.flotilladb.region.client.guard.LockGuards;
 import org.flotilladb.region.client.lock.LockErrors;
+import org.flotilladb.region.client.lock.LockGuards;
 
 /**
  * The locks of FOR UPDATE of a session at a node. Only its client knows which other sessions belong to its application. So the

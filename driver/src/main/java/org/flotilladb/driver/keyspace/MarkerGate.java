@@ -1,6 +1,7 @@
 package org.flotilladb.driver.keyspace;
 
 import java.security.SecureRandom;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeyTransaction;

@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;

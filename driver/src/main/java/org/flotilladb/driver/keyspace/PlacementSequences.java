@@ -3,6 +3,7 @@ package org.flotilladb.driver.keyspace;
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.SequenceRange;

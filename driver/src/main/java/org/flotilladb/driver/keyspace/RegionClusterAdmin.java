@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.factory.ClusterSettings;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyHistory;

@@ -13,6 +13,8 @@ import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.base.TemporarySpace;
+import org.flotilladb.driver.cluster.BlockingCalls;
+import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.driver.health.ClusterHealth;
 import org.flotilladb.driver.health.HealthCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin;

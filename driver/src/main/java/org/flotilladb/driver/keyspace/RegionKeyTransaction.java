@@ -12,6 +12,8 @@ import java.util.function.UnaryOperator;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.base.RemoteReadReason;
+import org.flotilladb.driver.cluster.BlockingCalls;
+import org.flotilladb.driver.cluster.CancellableWait;
 import org.flotilladb.engine.Progress;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;

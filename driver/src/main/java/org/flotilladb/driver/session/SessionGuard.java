@@ -4,12 +4,12 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
-import org.flotilladb.driver.keyspace.BlockingCalls;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.proto.MessageTransport.Reply;
 import org.flotilladb.proto.SessionAction;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.SessionResponse;
-import org.flotilladb.region.client.guard.LockGuards;
+import org.flotilladb.region.client.lock.LockGuards;
 import org.jspecify.annotations.Nullable;
 
 /**

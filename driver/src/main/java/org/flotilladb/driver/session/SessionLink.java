@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import org.flotilladb.driver.keyspace.BlockingCalls;
+import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.ExecuteStatement;

@@ -8,6 +8,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.flotilladb.base.FailureKind;
+import org.flotilladb.driver.cluster.BlockingCalls;
+import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.junit.jupiter.api.Tag;

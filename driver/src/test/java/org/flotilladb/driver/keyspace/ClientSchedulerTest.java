@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.region.runtime.Scheduler;
 import org.junit.jupiter.api.Test;
 

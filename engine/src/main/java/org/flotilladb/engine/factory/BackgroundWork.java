@@ -2,9 +2,9 @@ package org.flotilladb.engine.factory;
 
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.engine.internal.backup.ScheduleStatus;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.feature.backup.ScheduleStatus;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.JobSchedule;
 import org.flotilladb.engine.internal.job.Subscription;

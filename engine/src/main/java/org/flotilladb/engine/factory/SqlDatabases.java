@@ -6,8 +6,8 @@ import java.util.Map;
 import org.flotilladb.engine.DatabaseImage;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.DatabaseOpener;
-import org.flotilladb.engine.internal.backup.CopiedKeys;
 import org.flotilladb.engine.internal.catalog.Moments;
+import org.flotilladb.engine.internal.feature.backup.CopiedKeys;
 import org.flotilladb.engine.keyspace.KeySpace;
 
 /** Opens the databases of a key space. The driver and the server call it. Safe for many threads. */

@@ -12,20 +12,20 @@ import org.flotilladb.engine.backup.LogCoverage;
 import org.flotilladb.engine.backup.RestoreTarget;
 import org.flotilladb.engine.backup.ScheduleHost;
 import org.flotilladb.engine.backup.VerifiedBackup;
-import org.flotilladb.engine.internal.backup.BackupErrors;
-import org.flotilladb.engine.internal.backup.BackupPaths;
-import org.flotilladb.engine.internal.backup.BackupRestore;
-import org.flotilladb.engine.internal.backup.BackupScheduler;
-import org.flotilladb.engine.internal.backup.FirstRestore;
-import org.flotilladb.engine.internal.backup.StagedDatabase;
-import org.flotilladb.engine.internal.backup.file.BackupDirectory;
-import org.flotilladb.engine.internal.backup.file.BackupFile;
-import org.flotilladb.engine.internal.backup.file.RestorePoint;
-import org.flotilladb.engine.internal.backup.file.StoredLog;
-import org.flotilladb.engine.internal.backup.place.BackupLocation;
-import org.flotilladb.engine.internal.backup.place.PlacedFile;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.BackupErrors;
+import org.flotilladb.engine.internal.feature.backup.BackupPaths;
+import org.flotilladb.engine.internal.feature.backup.BackupRestore;
+import org.flotilladb.engine.internal.feature.backup.BackupScheduler;
+import org.flotilladb.engine.internal.feature.backup.FirstRestore;
+import org.flotilladb.engine.internal.feature.backup.StagedDatabase;
+import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.feature.backup.file.BackupFile;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.StoredLog;
+import org.flotilladb.engine.internal.feature.backup.place.BackupLocation;
+import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
 
 /** Finds, verifies and restores backups, and starts their schedules. The driver, the nodes and the command line call it. Safe for many threads. */
 public final class StoredBackups {

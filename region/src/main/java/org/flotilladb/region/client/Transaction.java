@@ -18,7 +18,7 @@ import org.flotilladb.region.client.buffer.WriteBuffer;
 import org.flotilladb.region.client.commit.CommitInput;
 import org.flotilladb.region.client.commit.TransactionCommitter;
 import org.flotilladb.region.client.common.ClientException;
-import org.flotilladb.region.client.guard.LockGuards;
+import org.flotilladb.region.client.lock.LockGuards;
 import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.PushdownPage;
 import org.flotilladb.region.client.routing.RegionClient;

@@ -11,7 +11,7 @@ import org.flotilladb.region.client.buffer.TransactionMemory;
 import org.flotilladb.region.client.commit.CommitCounters;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
-import org.flotilladb.region.client.guard.LockGuards;
+import org.flotilladb.region.client.lock.LockGuards;
 import org.flotilladb.region.client.lock.LockResolver;
 import org.flotilladb.region.client.lock.SchemaFenceClient;
 import org.flotilladb.region.client.routing.PlacementClient;

@@ -9,7 +9,7 @@ import org.flotilladb.proto.ConfirmGuardsRequest;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.region.client.common.ConcurrentRequests;
-import org.flotilladb.region.client.guard.LockGuards;
+import org.flotilladb.region.client.lock.LockGuards;
 import org.flotilladb.region.client.routing.RegionClient;
 
 /**

@@ -6,7 +6,7 @@ import java.util.function.LongConsumer;
 import org.flotilladb.proto.PlacementEntry;
 import org.flotilladb.proto.PlacementError;
 import org.flotilladb.proto.StoreChange;
-import org.flotilladb.region.placement.engine.operator.IdSource;
+import org.flotilladb.region.placement.engine.IdSource;
 
 /**
  * Allocates IDs from the replicated counter. Only the leader of the Placement Driver uses it, in its event loop.

@@ -18,7 +18,7 @@ import org.flotilladb.raft.ConfChange;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.RaftGroup;
-import org.flotilladb.region.placement.engine.check.MembersCheck;
+import org.flotilladb.region.placement.engine.MembersCheck;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.region.store.hibernate.StoreFailureDetector;
+import org.flotilladb.region.store.host.StoreFailureDetector;
 import org.junit.jupiter.api.Test;
 
 class StoreWatchTest {

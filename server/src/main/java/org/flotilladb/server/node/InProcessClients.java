@@ -2,7 +2,7 @@ package org.flotilladb.server.node;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.flotilladb.driver.keyspace.ClientScheduler;
+import org.flotilladb.driver.cluster.ClientScheduler;
 import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;

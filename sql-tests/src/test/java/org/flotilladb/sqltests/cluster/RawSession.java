@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
-import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.ExecuteStatement;

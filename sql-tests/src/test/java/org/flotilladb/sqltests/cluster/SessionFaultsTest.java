@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.flotilladb.driver.DatabaseAccess;
-import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.proto.Envelope;
 import org.flotilladb.proto.MessageGroup;
 import org.flotilladb.proto.NodeStatusRequest;

@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.flotilladb.FlotillaDataSource;
 import org.flotilladb.base.ReservedPorts;
-import org.flotilladb.driver.keyspace.ClusterNetwork;
+import org.flotilladb.driver.cluster.ClusterNetwork;
 import org.flotilladb.proto.SessionRequest;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.node.NodeOptions;

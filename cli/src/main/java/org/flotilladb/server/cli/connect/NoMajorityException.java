@@ -4,7 +4,7 @@ import java.io.PrintStream;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import org.flotilladb.driver.keyspace.NodeReports;
+import org.flotilladb.driver.cluster.NodeReports;
 import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.shell.output.OutputFormat;

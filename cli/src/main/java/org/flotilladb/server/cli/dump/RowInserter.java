@@ -17,7 +17,7 @@ import org.flotilladb.server.cli.dump.syntax.DumpDialect;
 import org.flotilladb.server.cli.dump.syntax.DumpException;
 import org.flotilladb.server.cli.dump.syntax.DumpValue;
 import org.flotilladb.server.cli.transfer.load.ImportJob;
-import org.flotilladb.server.cli.transfer.table.TableName;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** Converts the rows of a dump, and passes them to a {@link BatchWriter}. Used by one thread. */
 final class RowInserter implements AutoCloseable {

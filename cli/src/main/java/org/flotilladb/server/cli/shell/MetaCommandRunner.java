@@ -14,13 +14,10 @@ import java.util.List;
 import java.util.Locale;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.shell.catalog.CatalogListings;
-import org.flotilladb.server.cli.shell.catalog.CatalogReader;
-import org.flotilladb.server.cli.shell.catalog.SyntaxHelp;
+import org.flotilladb.server.cli.shell.output.MetaCommandText;
 import org.flotilladb.server.cli.shell.output.OutputFormat;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
 import org.flotilladb.server.cli.shell.output.TextListing;
-import org.flotilladb.server.cli.shell.text.MetaCommandText;
 
 /** Runs one line with a command of the shell. Used by one thread. */
 final class MetaCommandRunner {

@@ -14,10 +14,9 @@ import java.util.List;
 import java.util.Locale;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.shell.catalog.CatalogReader;
+import org.flotilladb.server.cli.shell.output.MetaCommandText;
 import org.flotilladb.server.cli.shell.output.ResultDisplay;
-import org.flotilladb.server.cli.shell.text.MetaCommandText;
-import org.flotilladb.server.cli.shell.text.ShellVariables;
+import org.flotilladb.server.cli.shell.output.ShellVariables;
 
 /** Runs the statements and commands of scripts and of the prompt, and keeps the state between them. Used by one thread. */
 public final class ShellSession {

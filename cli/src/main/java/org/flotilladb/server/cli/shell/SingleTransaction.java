@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
-import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.flotilladb.server.cli.shell.output.SqlWords;
 
 /** Refuses the statements that would end the transaction of {@code --single-transaction} and keep a part of a script. */
 final class SingleTransaction {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.flotilladb.server.cli.CapturedMain;
 import org.flotilladb.server.cli.shell.output.OutputFormat;
-import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.flotilladb.server.cli.shell.output.SqlWords;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -11,7 +11,6 @@ import org.flotilladb.engine.internal.catalog.CatalogUsers;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StoredUser;
 import org.flotilladb.engine.keyspace.KeySpaceException;

@@ -22,7 +22,6 @@ import org.flotilladb.engine.internal.definition.DuplicateNames;
 import org.flotilladb.engine.internal.definition.MissingClass;
 import org.flotilladb.engine.internal.definition.StandIns;
 import org.flotilladb.engine.internal.definition.UnloadedDefinition;
-import org.flotilladb.engine.internal.h2.AuthenticatedUsers;
 import org.flotilladb.engine.internal.h2.H2ClassNames;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.ConnectionInfo;

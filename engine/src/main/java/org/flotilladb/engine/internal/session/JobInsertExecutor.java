@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.function.Function;
 import org.flotilladb.engine.JobInserts;
 import org.flotilladb.engine.OwnedJob;
-import org.flotilladb.engine.internal.h2.CompositeValues;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;

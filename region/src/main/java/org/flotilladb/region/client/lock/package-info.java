@@ -1,2 +1,2 @@
-/** Resolves the locks that other transactions have left, and raises schema fences. */
+/** Resolves the locks that other transactions have left, raises schema fences, and lets the locks of FOR UPDATE protect their process. */
 package org.flotilladb.region.client.lock;

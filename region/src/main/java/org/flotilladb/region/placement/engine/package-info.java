@@ -3,7 +3,7 @@
  * random numbers. {@link org.flotilladb.region.placement.engine.PlacementEngine} is the entry point: it receives
  * heartbeats and the time, and returns requests for the leaders of Regions.
  *
- * <p>A decision is an {@link org.flotilladb.region.placement.engine.operator.PlacementOperator}: a few steps on one Region. A step is
+ * <p>A decision is an {@link org.flotilladb.region.placement.engine.PlacementOperator}: a few steps on one Region. A step is
  * repeated until the Region's heartbeat shows that it is done. Each request has the epoch for which it was decided, so
  * a late or repeated one has no effect. Nothing is stored: a new leader of the Placement Driver reads the Stores from
  * the replicated state, receives heartbeats from all Stores and Regions within about a second, and decides again.

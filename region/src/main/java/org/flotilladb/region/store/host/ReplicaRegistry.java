@@ -30,8 +30,6 @@ import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.region.store.consistency.ReplicaHealth;
 import org.flotilladb.region.store.consistency.StoreReplicas;
-import org.flotilladb.region.store.hibernate.ActivePeers;
-import org.flotilladb.region.store.hibernate.HibernationManager;
 import org.flotilladb.region.store.mvcc.VersionPruner;
 import org.flotilladb.region.store.replica.DiskSpaceGuard;
 import org.flotilladb.region.store.replica.PeerHost;

@@ -15,7 +15,6 @@ import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.StoreState;
 import org.flotilladb.region.placement.engine.ModelCluster.ModelRegion;
 import org.flotilladb.region.placement.engine.ModelCluster.ModelStore;
-import org.flotilladb.region.placement.engine.operator.PlacementOperator;
 import org.flotilladb.region.runtime.FailPoints;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package org.flotilladb.server.node.testing;
 
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.flotilladb.driver.keyspace.NodeStatusRows;
+import org.flotilladb.driver.cluster.NodeStatusRows;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.LogStore;

@@ -10,7 +10,7 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.common.TerminalDetection;
 import org.flotilladb.server.cli.transfer.format.CsvOutput;
-import org.flotilladb.server.cli.transfer.unload.ResultExport;
+import org.flotilladb.server.cli.transfer.format.ResultExport;
 
 /** The formats of results. Each one prints rows while it reads them. */
 public enum OutputFormat {

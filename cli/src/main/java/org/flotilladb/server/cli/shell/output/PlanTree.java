@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.engine.SqlToken;
-import org.flotilladb.server.cli.shell.text.SqlWords;
 
 /**
  * A step of a plan with the steps that it reads from. H2 returns a plan as the SQL of the statement, in which comments

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
-import org.flotilladb.server.cli.transfer.unload.ResultExport;
+import org.flotilladb.server.cli.transfer.format.ResultExport;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the values of a result as text. Columns count from 0. Used by one thread. */

@@ -17,7 +17,6 @@ import org.flotilladb.engine.SqlScanner;
 import org.flotilladb.engine.SqlToken;
 import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.ErrorFormatter;
-import org.flotilladb.server.cli.shell.text.ErrorPlace;
 import org.jspecify.annotations.Nullable;
 
 /**

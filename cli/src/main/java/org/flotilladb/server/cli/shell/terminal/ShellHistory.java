@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.flotilladb.base.LocalFiles;
 import org.flotilladb.engine.SqlToken;
-import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.flotilladb.server.cli.shell.output.SqlWords;
 import org.jline.reader.impl.history.DefaultHistory;
 
 /** A history whose file gets no input that may contain a password. The arrow keys still find it in this session. */

@@ -14,10 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.flotilladb.engine.SqlToken;
-import org.flotilladb.server.cli.shell.catalog.CatalogObject;
-import org.flotilladb.server.cli.shell.catalog.CatalogReader;
+import org.flotilladb.server.cli.shell.CatalogObject;
+import org.flotilladb.server.cli.shell.CatalogReader;
 import org.flotilladb.server.cli.shell.output.ScreenText;
-import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.flotilladb.server.cli.shell.output.SqlWords;
 import org.jline.reader.Candidate;
 
 /** The words that may stand at one place of a statement, by the tokens around it. Used once, by one thread. */

@@ -1,7 +1,7 @@
 package org.flotilladb.server.cli.shell.terminal;
 
 import org.flotilladb.engine.SqlToken;
-import org.flotilladb.server.cli.shell.text.SqlWords;
+import org.flotilladb.server.cli.shell.output.SqlWords;
 import org.jline.reader.LineReader;
 import org.jline.reader.impl.DefaultHighlighter;
 import org.jline.utils.AttributedString;

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
 import org.flotilladb.server.cli.transfer.types.InvalidValueException;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
 /** Reads and converts the rows of a file. Used by one thread. */

@@ -27,10 +27,10 @@ import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.format.RowFile;
 import org.flotilladb.server.cli.transfer.format.RowSource;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
-import org.flotilladb.server.cli.transfer.table.TableName;
 import org.flotilladb.server.cli.transfer.types.FileSurvey;
 import org.flotilladb.server.cli.transfer.types.NotationOptions;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** Imports one CSV or JSON file into one table. Used by one thread, which others help to read and to commit. */
 public final class FileImport implements AutoCloseable {

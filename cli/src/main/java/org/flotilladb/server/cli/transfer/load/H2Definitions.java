@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableName;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** Copies the definitions of an H2 database, and lists those that it leaves out. Used by one thread. */
 final class H2Definitions {

@@ -18,8 +18,8 @@ import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
-import org.flotilladb.server.cli.transfer.table.TableName;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** Imports a whole H2 database. Used by one thread. */
 public final class H2Import implements AutoCloseable {

@@ -21,7 +21,7 @@ import org.flotilladb.server.cli.common.ErrorFormatter;
 import org.flotilladb.server.cli.common.ProgressBar;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableName;
+import org.flotilladb.server.cli.transfer.types.TableName;
 
 /** The job of an import: it commits batches with their checkpoints, and reports progress. Used by one thread. */
 public final class ImportJob implements AutoCloseable {

@@ -15,9 +15,9 @@ import org.flotilladb.server.cli.common.CliException;
 import org.flotilladb.server.cli.common.SqlNames;
 import org.flotilladb.server.cli.common.UsageException;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
-import org.flotilladb.server.cli.transfer.table.TableName;
 import org.flotilladb.server.cli.transfer.types.FileSurvey;
+import org.flotilladb.server.cli.transfer.types.TableColumn;
+import org.flotilladb.server.cli.transfer.types.TableName;
 import org.flotilladb.server.cli.transfer.types.ValueConverter;
 
 /** Assigns the columns of a file to those of an existing or a new table. Immutable after its construction. */

@@ -18,7 +18,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.flotilladb.server.cli.transfer.format.JsonRows;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
 
 /**
  * Converts the texts of one column of a file for one column of a table. It rejects what the database would round or

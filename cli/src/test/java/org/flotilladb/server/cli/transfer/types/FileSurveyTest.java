@@ -21,7 +21,6 @@ import org.flotilladb.server.cli.transfer.format.ReadOptions;
 import org.flotilladb.server.cli.transfer.format.RowFile;
 import org.flotilladb.server.cli.transfer.format.SourceFile;
 import org.flotilladb.server.cli.transfer.format.SourceRow;
-import org.flotilladb.server.cli.transfer.table.TableColumn;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

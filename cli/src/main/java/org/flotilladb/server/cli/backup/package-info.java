@@ -1,2 +1,0 @@
-/** The commands {@code backup} and {@code restore}. */
-package org.flotilladb.server.cli.backup;

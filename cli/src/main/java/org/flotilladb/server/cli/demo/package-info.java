@@ -1,2 +1,0 @@
-/** The sample data of the command {@code demo}, generated from a seed. */
-package org.flotilladb.server.cli.demo;

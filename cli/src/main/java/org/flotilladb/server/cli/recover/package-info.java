@@ -1,2 +1,0 @@
-/** The command {@code recover}. */
-package org.flotilladb.server.cli.recover;

@@ -1,0 +1,163 @@
+package org.flotilladb.driver.cluster;
+
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.proto.ResponseWait;
+import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.runtime.system.ThreadScheduler;
+import org.h2.message.DbException;
+
+/**
+ * Blocks a thread until a response of the transaction client arrives, and converts errors of the client into those of
+ * the key space. Safe for use by many threads.
+ */
+public final class BlockingCalls {
+    private static final long CHECK_INTERVAL_MS = 500;
+    private static final long LOST_AFTER_MS = 3000;
+    /** The last Error that has ended a task of a client. */
+    private static volatile Error lastError;
+
+    private BlockingCalls() {}
+
+    /** Waits for the response of a request that can be cancelled. */
+    public static <T> T await(CompletableFuture<T> response) {
+        return await(response, false);
+    }
+
+    /** Like {@link #await(CompletableFuture)}, with the errors of JDBC. */
+    public static <T> T awaitSql(CompletableFuture<T> response) throws SQLException {
+        try {
+            return await(response);
+        } catch (DbException e) {
+            throw e.getSQLException();
+        } catch (KeySpaceException e) {
+            throw e.toSqlException();
+        }
+    }
+
+    /**
+     * Waits for the outcome of a commit. The cancellation of the statement does not end this wait. If the connection
+     * breaks, the outcome is unknown.
+     */
+    public static <T> T awaitOutcome(CompletableFuture<T> response) {
+        return await(response, true);
+    }
+
+    private static <T> T await(CompletableFuture<T> response, boolean outcome) {
+        try {
+            CancellableWait guard = response.isDone() ? null : CancellableWait.current();
+            return guard == null ? awaitResponse(response, null) : guard.await(response, outcome);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof DbException cancelled) {
+                throw cancelled;
+            }
+            KeySpaceException converted = convert(e.getCause());
+            throw outcome && converted.getCause() instanceof Error ? unknownOutcome(converted) : converted;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw outcome
+                    ? new KeySpaceException(
+                            FailureKind.UNKNOWN_OUTCOME,
+                            "The thread was interrupted while it waited for a commit. The outcome is unknown.",
+                            e)
+                    : new KeySpaceException(
+                            FailureKind.CANCELLED,
+                            "The statement was cancelled, because its thread was interrupted while it waited for the database.",
+                            e);
+        }
+    }
+
+    /** The commit may have been sent, or even answered, before the Error. */
+    private static KeySpaceException unknownOutcome(KeySpaceException cause) {
+        boolean isHeapFull = cause.getCause() instanceof OutOfMemoryError;
+        return new KeySpaceException(
+                FailureKind.UNKNOWN_OUTCOME,
+                (isHeapFull ? "The Java heap was full" : cause.getMessage() + " has occurred")
+                        + " during the commit, so its outcome is unknown: check the data before you repeat the transaction"
+                        + (isHeapFull ? ", and increase the heap (-Xmx)." : "."),
+                cause);
+    }
+
+    /** Ends the present waits of this process after an Error in a task. It is unknown which of them needed the task. */
+    static void failWaiting(Error error) {
+        lastError = error;
+    }
+
+    /**
+     * Waits like {@link CompletableFuture#get()}.
+     *
+     * @param onInterrupt null if an interrupt ends the wait. Otherwise the wait goes on, and leaves the flag set
+     */
+    static <T> T awaitResponse(CompletableFuture<T> response, Runnable onInterrupt)
+            throws ExecutionException, InterruptedException {
+        Error before = lastError;
+        boolean interrupted = false;
+        ResponseWait.begin(response);
+        try {
+            for (long waitedMs = CHECK_INTERVAL_MS; ; waitedMs += CHECK_INTERVAL_MS) {
+                try {
+                    return response.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException e) {
+                    if (lastError != before) {
+                        throw new ExecutionException(lastError);
+                    }
+                    failIfResponseMayBeLost(waitedMs);
+                } catch (InterruptedException e) {
+                    if (onInterrupt == null) {
+                        throw e;
+                    }
+                    interrupted = true;
+                    onInterrupt.run();
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** A Store in this process fails its requests after an Error, but may lack the memory for that too. */
+    private static void failIfResponseMayBeLost(long waitedMs) throws ExecutionException {
+        long sentNs = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMs + LOST_AFTER_MS);
+        Error error = waitedMs < LOST_AFTER_MS ? null : ThreadScheduler.errorSince(sentNs);
+        if (error != null) {
+            throw new ExecutionException(error);
+        }
+    }
+
+    public static KeySpaceException convert(Throwable failure) {
+        Throwable cause = failure;
+        while (cause instanceof CompletionException && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        if (cause instanceof KeySpaceException known) {
+            return known;
+        }
+        if (cause instanceof ClientException client) {
+            FailureKind kind = client.kind() == FailureKind.TOO_OLD ? FailureKind.CONFLICT : client.kind();
+            if (client.contention() != null) {
+                return new KeySpaceException(kind, client.getMessage(), client)
+                        .contendedFor(
+                                client.contention().key(), client.contention().otherTs());
+            }
+            return kind == FailureKind.READ_AGAIN
+                    ? new KeySpaceException(client.obstacle())
+                    : new KeySpaceException(kind, client.getMessage(), client);
+        }
+        if (cause instanceof StorageException storage) {
+            return new KeySpaceException(
+                    storage.kind() == StorageException.Kind.FULL ? FailureKind.FULL : FailureKind.INTERNAL,
+                    storage.getMessage(),
+                    storage);
+        }
+        return new KeySpaceException(FailureKind.INTERNAL, String.valueOf(cause), cause);
+    }
+}

@@ -1,2 +1,0 @@
-/** The files of backups. They contain ordered keys and values, whose meaning this package does not know. */
-package org.flotilladb.engine.internal.backup.file;

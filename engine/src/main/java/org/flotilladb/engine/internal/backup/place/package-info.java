@@ -1,5 +1,0 @@
-/** The places that keep the files of backups. This package does not know what the files contain. */
-@NullMarked
-package org.flotilladb.engine.internal.backup.place;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Keeps backups in a bucket of Amazon S3, or of a server with its protocol. It needs only the JDK. */
-@NullMarked
-package org.flotilladb.engine.internal.backup.s3;
-
-import org.jspecify.annotations.NullMarked;

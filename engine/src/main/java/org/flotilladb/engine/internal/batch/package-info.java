@@ -1,7 +1,0 @@
-/**
- * Runs an UPDATE or DELETE as a job in small transactions, once or by a schedule. docs/internals/jobs.md has the rules.
- */
-@NullMarked
-package org.flotilladb.engine.internal.batch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,181 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Map;
+import org.flotilladb.engine.BatchWriter;
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.backup.VerifiedBackup;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.file.BackupChain;
+import org.flotilladb.engine.internal.feature.backup.file.FoldedLog;
+import org.flotilladb.engine.internal.feature.backup.file.Passphrase;
+import org.flotilladb.engine.internal.feature.backup.file.PlaceSurvey;
+import org.flotilladb.engine.internal.feature.backup.file.RestorePoint;
+import org.flotilladb.engine.internal.feature.backup.file.StateReader;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.feature.backup.place.PlacedFile;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+
+/** Verifies a backup, and restores it. The restore checks the files again, because they may have changed in between. Used by one thread. */
+public final class BackupRestore implements VerifiedBackup {
+    private static final int LOG_THREADS = 8;
+
+    private final RestorePoint point;
+    private final BackupChain chain;
+    private final Passphrase passphrase;
+    private final FoldedLog log;
+    private final CatalogSummary catalog = new CatalogSummary();
+
+    private BackupRestore(RestorePoint point, BackupListener listener) {
+        this.point = point;
+        this.chain = point.chain();
+        this.passphrase = info().isEncrypted() || !point.log().isEmpty() ? Passphrase.ofProcess() : Passphrase.NONE;
+        this.log = new FoldedLog(point, passphrase, listener);
+    }
+
+    /** Reads a backup, the earlier backups that it needs, and the log up to the point. */
+    public static BackupRestore verify(RestorePoint point, BackupListener listener) throws IOException {
+        BackupRestore restore = new BackupRestore(point, listener);
+        try {
+            restore.read(listener);
+        } catch (IOException | RuntimeException e) {
+            restore.close();
+            throw e;
+        }
+        if (!point.note().isEmpty()) {
+            listener.note(point.note());
+        }
+        return restore;
+    }
+
+    private void read(BackupListener listener) throws IOException {
+        try (WorkerThreads workers = new WorkerThreads("flotilla-restore-log", LOG_THREADS)) {
+            log.read(workers);
+        }
+        byte[] catalogRows = new PortableKeys(1).toPortable(CatalogKeys.catalogRows(1));
+        try (StateReader keys = new StateReader(chain, passphrase, log, "Verifying", listener)) {
+            while (keys.next()) {
+                if (PortableKeys.startsWith(keys.key(), catalogRows)) {
+                    catalog.add(keys.value());
+                }
+            }
+        }
+    }
+
+    @Override
+    public String describe() {
+        int files = point.log().size();
+        String changes = String.format(
+                Locale.ROOT,
+                ", and its changes up to %s from %,d %s",
+                Instant.ofEpochMilli(point.timeMs()),
+                files,
+                files == 1 ? "file" : "files");
+        return info().file() + ": " + info().summary() + (files == 0 ? "" : changes);
+    }
+
+    @Override
+    public void close() {
+        log.close();
+    }
+
+    @Override
+    public BackupInfo info() {
+        return chain.newest().info();
+    }
+
+    @Override
+    public void restore(RestoreTarget target, int threads, BackupListener listener) throws SQLException {
+        restore(target, threads, listener, false);
+    }
+
+    /** @param replacesOriginal whether the new database takes the place of the one that was backed up, instead of being a copy */
+    void restore(RestoreTarget target, int threads, BackupListener listener, boolean replacesOriginal)
+            throws SQLException {
+        RestoredValues values =
+                new RestoredValues(replacesOriginal && info().database().equals(target.database()));
+        BackupErrors.converted(chain.newest().path(), () -> {
+            checkAdministrator(target);
+            StagedDatabase staged = StagedDatabase.begin(target);
+            boolean continuesHere;
+            try {
+                load(staged, values, threads, listener);
+                continuesHere = continuesAtSource(values.schedule());
+                staged.publish(
+                        DatabaseIdentity.restoredFrom(chain.newest(), !point.omitsChanges(), target),
+                        values.schedule() == null ? null : ScheduleState.restoredFrom(info(), continuesHere));
+            } catch (IOException | SQLException | RuntimeException e) {
+                discard(staged, e);
+                throw e;
+            }
+            if (continuesHere) {
+                takeOverSource(target, staged.number(), listener);
+            } else if (values.schedule() != null) {
+                listener.note(
+                        "The restored database has the schedule of its original, but does not come from the newest backup in "
+                                + values.schedule().directory()
+                                + ". FLOTILLA_BACKUP_STATUS() shows whether it may write there.");
+            }
+            return null;
+        });
+        values.notes().forEach(listener::note);
+        catalog.missingClasses().forEach(missing -> listener.note(missing.message()));
+    }
+
+    private boolean continuesAtSource(BackupSchedule schedule) throws IOException, SQLException {
+        PlacedFile source = chain.newest().path();
+        return schedule != null
+                && !point.omitsChanges()
+                && schedule.place().isSameAs(source.place())
+                && source.equals(PlaceSurvey.of(source.place()).last());
+    }
+
+    /** An original that still runs must stop before its next backup. After a failure, the schedule tries again. */
+    private void takeOverSource(RestoreTarget target, long number, BackupListener listener) {
+        BackupPlace place = chain.newest().path().place();
+        PlaceOwnership ownership =
+                new PlaceOwnership(new AutonomousTransactions(target.keySpace()), number, target.database(), false);
+        try {
+            BackupErrors.converted(place, () -> ownership.require(place));
+        } catch (SQLException e) {
+            listener.note(e.getMessage());
+        }
+    }
+
+    private void checkAdministrator(RestoreTarget target) {
+        if (target.administersCluster() && !catalog.hasAdministrator(target.user())) {
+            throw BackupErrors.refused("The users of the backup would replace the administrators of the cluster, and "
+                    + target.user() + " is no administrator in the backup: restore it under another name than "
+                    + target.database() + ", or as one of its administrators.");
+        }
+    }
+
+    private void load(StagedDatabase staged, RestoredValues values, int threads, BackupListener listener)
+            throws IOException, SQLException {
+        try (StateReader keys = new StateReader(chain, passphrase, log, "Restoring", listener);
+                BatchWriter<Map.Entry<byte[], byte[]>> writer = new BatchWriter<>(threads, staged::write)) {
+            while (keys.next()) {
+                byte[] value = values.of(keys.key(), keys.value());
+                if (value != null) {
+                    writer.add(Map.entry(keys.key(), value), 1, (long) keys.key().length + value.length);
+                }
+            }
+            writer.flush();
+        }
+    }
+
+    private static void discard(StagedDatabase staged, Exception failure) {
+        try {
+            staged.discard();
+        } catch (KeySpaceException e) {
+            // The next restore removes the keys.
+            failure.addSuppressed(e);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.sql.SQLException;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+
+/**
+ * The setting of a database that asks for backups.
+ *
+ * @param directory absolute, or the location in a bucket
+ * @param keep the number of intervals of which a backup remains
+ * @param sinceMs when the database has chosen this directory. Older files may be all that is left of a lost database with the same name
+ * @param logSeconds the interval at which the changes are stored; 0 without a log
+ */
+record BackupSchedule(String directory, long intervalSeconds, int keep, long sinceMs, long logSeconds) {
+    private static final int FORMAT = 1;
+    /** Earlier releases ignore it. They would take the location for a local path. */
+    private static final int BUCKET_FORMAT = 2;
+
+    byte[] toBytes() {
+        RowWriter out = new RowWriter();
+        out.number(BackupPaths.isBucket(directory) ? BUCKET_FORMAT : FORMAT);
+        out.text(directory);
+        out.number(intervalSeconds);
+        out.number(keep);
+        out.number(sinceMs);
+        if (hasLog()) {
+            out.number(logSeconds);
+        }
+        return out.toBytes();
+    }
+
+    /** Returns null for a missing record, and for one in the format of a newer release. */
+    static BackupSchedule of(byte[] stored) {
+        RowReader in = stored == null ? null : new RowReader(stored);
+        return in == null || in.number() > BUCKET_FORMAT
+                ? null
+                : new BackupSchedule(
+                        in.text(),
+                        in.number(),
+                        (int) in.number(),
+                        in.number(),
+                        in.position() < stored.length ? in.number() : 0);
+    }
+
+    /** Returns this schedule as the successor of another one, which may be null. */
+    BackupSchedule after(BackupSchedule before) {
+        return before != null && before.directory.equals(directory) ? since(before.sinceMs) : this;
+    }
+
+    BackupSchedule since(long timeMs) {
+        return new BackupSchedule(directory, intervalSeconds, keep, timeMs, logSeconds);
+    }
+
+    boolean hasLog() {
+        return logSeconds > 0;
+    }
+
+    /** Whether the log of another schedule, which may be null, goes on under this one. */
+    boolean continuesLogOf(BackupSchedule before) {
+        return hasLog() && before != null && before.directory.equals(directory) && before.sinceMs == sinceMs;
+    }
+
+    BackupPlace place() throws SQLException {
+        return BackupPaths.place(directory);
+    }
+
+    String describe() {
+        return "every " + intervalSeconds + " s to " + directory + ", keeping " + keep
+                + (hasLog() ? ", and its changes every " + logSeconds + " s" : "");
+    }
+}

@@ -1,0 +1,213 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import org.flotilladb.engine.backup.BackupSchedules;
+import org.flotilladb.engine.backup.ScheduleHost;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.backup.file.BackupDirectory;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the backup schedules of all databases in a key space, one backup after the other. A change of a schedule raises the catalog
+ * epoch, so without schedules it reads nothing. Thread-safe.
+ */
+public final class BackupScheduler implements BackupSchedules {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
+    private static final long POLL_MS = 1000;
+    private static final long MAX_JOIN_MS = 1000;
+    private static final long MAX_STORE_MS = 20_000;
+
+    private final ScheduleHost host;
+    private final LongSupplier nowMs;
+    private final LongSupplier nanoTime;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Map<Long, ScheduledDatabase> databases = new ConcurrentHashMap<>();
+
+    /** By the number of the database. */
+    private volatile Map<Long, BackupSchedule> schedules = Map.of();
+
+    private long epoch = -1;
+    private String lastFailure = "";
+    private volatile Thread thread;
+
+    public BackupScheduler(ScheduleHost host, LongSupplier nowMs, LongSupplier nanoTime) {
+        this.host = host;
+        this.nowMs = nowMs;
+        this.nanoTime = nanoTime;
+    }
+
+    public BackupScheduler start() {
+        thread = new Thread(null, this::pollUntilClosed, "flotilla-backup-schedule", 0, false);
+        thread.setDaemon(true);
+        thread.start();
+        return this;
+    }
+
+    private void pollUntilClosed() {
+        try {
+            while (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
+                pollOrLog();
+            }
+        } catch (InterruptedException e) {
+            LOG.warn("This process takes no more scheduled backups, because their thread was interrupted");
+        }
+    }
+
+    private void pollOrLog() {
+        try {
+            poll();
+            lastFailure = "";
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // Without a schedule, an unavailable cluster is not the concern of this class.
+            boolean matters = !schedules.isEmpty() || !(e instanceof KeySpaceException);
+            if (matters && closed.getCount() > 0 && !e.toString().equals(lastFailure)) {
+                lastFailure = e.toString();
+                LOG.warn("The scheduled backups are delayed: {}", lastFailure);
+            }
+        }
+    }
+
+    /** Takes the backups that are due. Tests call it instead of {@link #start}. */
+    public void poll() {
+        if (!host.hasTurn()) {
+            return;
+        }
+        forEach(refresh(), ScheduledDatabase::follow);
+    }
+
+    private void forEach(Map<Long, BackupSchedule> current, BiConsumer<ScheduledDatabase, BackupSchedule> action) {
+        current.forEach((id, schedule) -> {
+            ScheduledDatabase database = databases.get(id);
+            if (closed.getCount() > 0 && database != null) {
+                action.accept(database, schedule);
+            }
+        });
+    }
+
+    private synchronized Map<Long, BackupSchedule> refresh() {
+        long newest = host.keySpace().catalogEpoch(true);
+        if (newest != epoch && closed.getCount() > 0) {
+            schedules = readSchedules(databases);
+            databases.forEach((id, database) -> database.runLog(closed.getCount() > 0
+                    && schedules.containsKey(id)
+                    && schedules.get(id).hasLog()));
+            // A registry without jobs has no thread, so it needs no closing.
+            databases.keySet().retainAll(schedules.keySet());
+            epoch = newest;
+        }
+        return schedules;
+    }
+
+    @Override
+    public void storeChanges() {
+        try (WorkerThreads worker = new WorkerThreads("flotilla-backup-log", 1)) {
+            Map<Long, BackupSchedule> current = refresh();
+            if (current.values().stream().anyMatch(BackupSchedule::hasLog)) {
+                CompletableFuture.runAsync(() -> forEach(current, ScheduledDatabase::storeChanges), worker)
+                        .orTimeout(MAX_STORE_MS, TimeUnit.MILLISECONDS)
+                        .join();
+            }
+        } catch (KeySpaceException | CompletionException e) {
+            if (!schedules.isEmpty()) {
+                LOG.warn(
+                        "The last changes are not in the log of the backups until the database is opened again: {}",
+                        e.toString());
+            }
+        }
+    }
+
+    /** @param known receives the databases with a schedule that it lacks */
+    private Map<Long, BackupSchedule> readSchedules(Map<Long, ScheduledDatabase> known) {
+        KeySpace keySpace = host.keySpace();
+        AutonomousTransactions transactions = new AutonomousTransactions(keySpace);
+        Map<Long, BackupSchedule> found = new HashMap<>();
+        new DatabaseDirectory(keySpace).namesByNumber().forEach((id, name) -> {
+            BackupSchedule schedule =
+                    BackupSchedule.of(transactions.read(reader -> reader.get(CatalogKeys.backupSchedule(id))));
+            if (schedule != null) {
+                found.put(id, schedule);
+                known.computeIfAbsent(
+                        id,
+                        absent -> new ScheduledDatabase(
+                                new BackupSource(transactions, id, name, new JobRegistry(transactions, id, nanoTime)),
+                                host,
+                                nowMs));
+            }
+        });
+        return found;
+    }
+
+    @Override
+    public int failingCount() {
+        int count = (int)
+                databases.values().stream().filter(ScheduledDatabase::isFailing).count();
+        return count > 0 && host.hasTurn() ? count : 0;
+    }
+
+    @Override
+    public String checkPlace(long database, long backupMs) {
+        BackupSchedule schedule = BackupSchedule.of(new AutonomousTransactions(host.keySpace())
+                .read(reader -> reader.get(CatalogKeys.backupSchedule(database))));
+        try {
+            boolean isFound = schedule == null
+                    || BackupErrors.converted(schedule.directory(), () -> {
+                        AllowedPlaces.check(host.keySpace(), schedule.place(), host::allowedPlaces);
+                        return BackupDirectory.reaches(BackupDirectory.members(schedule.place()), backupMs);
+                    });
+            return isFound
+                    ? ""
+                    : "The last backup is not in " + schedule.directory()
+                            + ": give all nodes the same shared directory, or use a bucket.";
+        } catch (SQLException e) {
+            return e.getMessage();
+        }
+    }
+
+    @Override
+    public boolean prepareLast() {
+        Map<Long, ScheduledDatabase> all = new HashMap<>();
+        readSchedules(all);
+        all.values().forEach(ScheduledDatabase::prepareLast);
+        return !all.isEmpty();
+    }
+
+    @Override
+    public List<LastFailure> takeLast(boolean acceptsVanished) {
+        Map<Long, ScheduledDatabase> all = new HashMap<>();
+        List<LastFailure> failures = new ArrayList<>();
+        readSchedules(all)
+                .forEach((id, schedule) ->
+                        all.get(id).takeLast(schedule, acceptsVanished).ifPresent(failures::add));
+        return failures;
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        databases.values().forEach(ScheduledDatabase::close);
+        try {
+            if (thread != null) {
+                thread.join(MAX_JOIN_MS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+
+/**
+ * How far the log of a schedule has come. It exists from the backup at which the log begins.
+ *
+ * @param upToTs the end of the last file, or the timestamp of that backup
+ * @param lastName of the last file; empty before the first one
+ * @param savedMs the place has all commits up to this time of the wall clock
+ * @param error of the last attempt, or an empty text
+ */
+record LogState(long identity, boolean isEncrypted, long upToTs, String lastName, long savedMs, String error) {
+    private static final int FORMAT = 1;
+
+    static LogState beginningAt(BackupInfo backup, long identity) {
+        return new LogState(
+                identity,
+                backup.isEncrypted(),
+                backup.timestamp(),
+                "",
+                backup.time().toEpochMilli(),
+                "");
+    }
+
+    LogState continued(long nextTs, String name, long timeMs) {
+        return new LogState(identity, isEncrypted, nextTs, name, timeMs, "");
+    }
+
+    LogState failed(String message) {
+        return new LogState(identity, isEncrypted, upToTs, lastName, savedMs, message);
+    }
+
+    /** Also on a full disk, where the log holds the history. */
+    void store(KeyTransaction transaction, long database) {
+        RowWriter out = new RowWriter();
+        out.number(FORMAT);
+        out.number(identity);
+        out.number(isEncrypted ? 1 : 0);
+        out.number(upToTs);
+        out.text(lastName);
+        out.number(savedMs);
+        out.text(error);
+        transaction.makesRoom();
+        transaction.put(CatalogKeys.backupLogState(database), out.toBytes());
+    }
+
+    /** Returns null if no log runs. */
+    static LogState find(KeyTransaction reader, long database) {
+        byte[] stored = reader.get(CatalogKeys.backupLogState(database));
+        RowReader in = stored == null ? null : new RowReader(stored);
+        return in == null || in.number() != FORMAT
+                ? null
+                : new LogState(in.number(), in.number() != 0, in.number(), in.text(), in.number(), in.text());
+    }
+}

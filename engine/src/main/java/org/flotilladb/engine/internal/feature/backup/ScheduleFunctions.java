@@ -1,0 +1,175 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
+import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
+import org.flotilladb.engine.internal.h2.H2Sessions;
+import org.flotilladb.engine.internal.h2.SqlErrorConverter;
+import org.flotilladb.engine.internal.job.BatchThread;
+import org.flotilladb.engine.internal.job.ScheduleInterval;
+import org.flotilladb.engine.internal.mirror.CatalogMirror;
+import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
+import org.flotilladb.engine.internal.session.AdminNames;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.engine.SessionLocal;
+import org.h2.tools.SimpleResultSet;
+
+/** The SQL functions that set and show the schedule of backups. Their changes are not a part of the transaction. */
+public final class ScheduleFunctions {
+    private static final int MAX_KEEP = 10_000;
+
+    /** Leaders list the changed keys for a minute after a read. With longer pauses, each read would scan the database. */
+    private static final int MAX_LOG_SECONDS = 30;
+
+    private ScheduleFunctions() {}
+
+    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1h', 24)}. The same call again changes nothing. */
+    public static String schedule(Connection connection, String directory, String interval, Integer keep)
+            throws SQLException {
+        return schedule(connection, directory, interval, keep, null);
+    }
+
+    /** {@code CALL FLOTILLA_SCHEDULE_BACKUP(directory, '1d', 7, '10s')} also stores the changes. */
+    public static String schedule(
+            Connection connection, String directory, String interval, Integer keep, String logInterval)
+            throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        BackupPlace place = BackupPaths.place(directory);
+        long intervalSeconds = ScheduleInterval.seconds(interval);
+        if (keep == null || keep < 1 || keep > MAX_KEEP) {
+            throw SqlErrorConverter.invalid(
+                    "The number of backups to keep must be from 1 to " + MAX_KEEP + ", it is " + keep + ".");
+        }
+        long logSeconds = logInterval == null ? 0 : ScheduleInterval.seconds(logInterval);
+        if (logSeconds > MAX_LOG_SECONDS) {
+            throw SqlErrorConverter.invalid("The interval of the changes must be from 1s to " + MAX_LOG_SECONDS
+                    + "s, it is " + logInterval + ".");
+        }
+        BackupSchedule schedule =
+                new BackupSchedule(place.toString(), intervalSeconds, keep, System.currentTimeMillis(), logSeconds);
+        BackupErrors.converted(place, () -> {
+            AllowedPlaces.check(database.keySpace(), place, () -> AllowedPlaces.ofAnyNode(database.keySpace()));
+            if (schedule.hasLog()) {
+                // Throws until the upgrade of the cluster has ended.
+                database.keySpace().history().now();
+            }
+            return null;
+        });
+        store(database, schedule::after);
+        return "The database " + database.name() + " is backed up " + schedule.describe() + ".";
+    }
+
+    /** {@code CALL FLOTILLA_UNSCHEDULE_BACKUP()}. */
+    public static String unschedule(Connection connection) throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        store(database, before -> null);
+        return "The database " + database.name() + " has no schedule for backups. Its backups remain.";
+    }
+
+    /** {@code CALL FLOTILLA_TAKE_OVER_BACKUPS(place)}. */
+    public static String takeOver(Connection connection, String location) throws SQLException {
+        FlotillaDatabase database = administered(connection);
+        BackupPlace place = BackupPaths.place(location);
+        BackupErrors.converted(place, () -> {
+            BackupSource.of(database).ownership(false).grant(place);
+            return null;
+        });
+        // The schedule gets a new start time, so it deletes no backup of the former owner.
+        store(
+                database,
+                before -> before != null && before.directory().equals(place.toString())
+                        ? before.since(Math.max(System.currentTimeMillis(), before.sinceMs() + 1))
+                        : before);
+        return "The database " + database.name() + " takes over " + place
+                + " with its next backup there. The earlier backups remain.";
+    }
+
+    private static FlotillaDatabase administered(Connection connection) throws SQLException {
+        SessionLocal session = H2Sessions.of(connection);
+        return BackupErrors.converted(null, () -> {
+            BatchThread.checkAdmin(session);
+            return CatalogMirror.of(session).owner();
+        });
+    }
+
+    /** @param change receives and returns null for no schedule */
+    private static void store(FlotillaDatabase database, UnaryOperator<BackupSchedule> change) throws SQLException {
+        byte[] key = CatalogKeys.backupSchedule(database.id());
+        BackupErrors.converted(null, () -> {
+            long endedLogs = database.transactions().run(transaction -> {
+                byte[] before = transaction.get(key);
+                BackupSchedule former = BackupSchedule.of(before);
+                BackupSchedule wanted = change.apply(former);
+                byte[] schedule = wanted == null ? null : wanted.toBytes();
+                if (!Arrays.equals(before, schedule)) {
+                    // A new schedule begins with a backup, which shows whether it works.
+                    transaction.delete(CatalogKeys.backupScheduleState(database.id()));
+                    if (schedule == null) {
+                        transaction.delete(key);
+                    } else {
+                        transaction.put(key, schedule);
+                    }
+                }
+                if (former == null || !former.hasLog() || (wanted != null && wanted.continuesLogOf(former))) {
+                    return 0;
+                }
+                transaction.delete(CatalogKeys.backupLogState(database.id()));
+                return 1;
+            });
+            if (endedLogs > 0) {
+                database.keySpace().releaseHolds(CatalogKeys.backupLogState(database.id()));
+            }
+            // Also without a change: an earlier call may have failed after its commit.
+            database.keySpace().raiseCatalogEpoch();
+            return null;
+        });
+    }
+
+    /**
+     * {@code SELECT * FROM FLOTILLA_BACKUP_STATUS()}. The administrators of the oldest database also see the other databases, because the
+     * command {@code status} opens that one.
+     */
+    public static ResultSet status(Connection connection) throws SQLException {
+        SimpleResultSet result = AdminNames.newResult(connection);
+        result.addColumn("DATABASE_NAME", Types.VARCHAR, 256, 0);
+        result.addColumn("SCHEDULE", Types.VARCHAR, 5000, 0);
+        result.addColumn("STATE", Types.VARCHAR, 10, 0);
+        result.addColumn("AGE_SECONDS", Types.BIGINT, 19, 0);
+        result.addColumn("MESSAGE", Types.VARCHAR, 5000, 0);
+        result.addColumn("UNSAVED_SECONDS", Types.BIGINT, 19, 0);
+        if (FlotillaFunctions.wantsColumnsOnly(connection)) {
+            return result;
+        }
+        FlotillaDatabase own = administered(connection);
+        return BackupErrors.converted(null, () -> {
+            Map<Long, String> names = new DatabaseDirectory(own.keySpace()).namesByNumber();
+            boolean seesAll = own.keySpace().isProtected()
+                    ? own.name().equals(DatabaseDirectory.MAIN)
+                    : names.keySet().stream().allMatch(id -> id >= own.id());
+            return own.transactions().read(reader -> {
+                (seesAll ? names : Map.of(own.id(), own.name()))
+                        .forEach((id, name) -> addRow(result, reader, id, name));
+                return result;
+            });
+        });
+    }
+
+    private static void addRow(SimpleResultSet result, KeyTransaction reader, long database, String name) {
+        ScheduleStatus.of(reader, database)
+                .ifPresent(status -> result.addRow(
+                        name,
+                        status.schedule(),
+                        status.hasFailed() ? "FAILED" : status.hasBackup() ? "DONE" : "NONE",
+                        status.hasBackup() ? status.ageMs() / 1000 : null,
+                        status.message(),
+                        status.hasBackup() ? status.unsavedMs() / 1000 : null));
+    }
+}

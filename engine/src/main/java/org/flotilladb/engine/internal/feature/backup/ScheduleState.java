@@ -1,0 +1,90 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import org.flotilladb.engine.backup.BackupInfo;
+import org.flotilladb.engine.internal.codec.RowReader;
+import org.flotilladb.engine.internal.codec.RowWriter;
+
+/**
+ * What a schedule has done so far. The times are those of the clock of the process that has written them.
+ *
+ * @param job the job of the last attempt, or 0
+ * @param backupMs the moment of the last complete backup, or 0
+ * @param failedMs the end of the last attempt if it has failed, otherwise 0
+ * @param result describes the last attempt that has ended
+ * @param problem what the last check has found wrong with the place, or an empty text
+ */
+record ScheduleState(long job, long backupMs, long failedMs, String result, String problem) {
+    static final ScheduleState NEW = new ScheduleState(0, 0, 0, "", "");
+
+    private static final int FORMAT = 1;
+    private static final long MAX_RETRY_MS = 300_000;
+
+    /**
+     * The state has a last backup, so that a place which is gone counts as vanished.
+     *
+     * @param isNewest whether the backup is the newest one in the place of the schedule. Otherwise an attempt is due at once
+     */
+    static ScheduleState restoredFrom(BackupInfo backup, boolean isNewest) {
+        ScheduleState state = NEW.succeeded(backup);
+        return isNewest
+                ? state
+                : state.failed(
+                        1,
+                        "The database comes from " + backup.file() + ", not from the newest backup of its schedule.");
+    }
+
+    boolean isDue(BackupSchedule schedule, long nowMs) {
+        long intervalMs = schedule.intervalSeconds() * 1000;
+        // A time far in the future comes from a wrong clock, and must not stop the backups.
+        return failedMs != 0
+                ? Math.abs(nowMs - failedMs) >= Math.min(intervalMs, MAX_RETRY_MS)
+                : backupMs == 0 || Math.abs(nowMs - backupMs) >= intervalMs;
+    }
+
+    ScheduleState begun(long nextJob) {
+        return new ScheduleState(nextJob, backupMs, failedMs, result, problem);
+    }
+
+    ScheduleState succeeded(BackupInfo info) {
+        return new ScheduleState(job, info.time().toEpochMilli(), 0, info.file() + ": " + info.summary(), "");
+    }
+
+    ScheduleState failed(long nowMs, String message) {
+        return new ScheduleState(job, backupMs, nowMs, message, "");
+    }
+
+    ScheduleState checked(String found) {
+        return new ScheduleState(job, backupMs, failedMs, result, found);
+    }
+
+    String message() {
+        return problem.isEmpty() ? result : problem;
+    }
+
+    boolean hasFailed() {
+        return failedMs != 0 || !problem.isEmpty();
+    }
+
+    byte[] toBytes() {
+        RowWriter out = new RowWriter();
+        out.number(FORMAT);
+        out.number(job);
+        out.number(backupMs);
+        out.number(failedMs);
+        out.text(result);
+        out.text(problem);
+        return out.toBytes();
+    }
+
+    static ScheduleState of(byte[] stored) {
+        RowReader in = stored == null ? null : new RowReader(stored);
+        return in == null || in.number() != FORMAT
+                ? NEW
+                : new ScheduleState(
+                        in.number(),
+                        in.number(),
+                        in.number(),
+                        in.text(),
+                        in.position() < stored.length ? in.text() : "");
+    }
+}

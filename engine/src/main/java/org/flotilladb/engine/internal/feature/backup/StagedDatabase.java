@@ -1,0 +1,178 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.flotilladb.base.FailureKind;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.catalog.CatalogUsers;
+import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.codec.StoredNumber;
+import org.flotilladb.engine.keyspace.ConflictBackoff;
+import org.flotilladb.engine.keyspace.KeyBytes;
+import org.flotilladb.engine.keyspace.KeyCursor;
+import org.flotilladb.engine.keyspace.KeySpaceException;
+import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.h2.security.SHA256;
+
+/**
+ * A database that a restore is writing. It has a new number and no name, so no client can open it. The key {@link CatalogKeys#restore}
+ * records the number, so that the next restore can remove the keys after a crash. Thread-safe.
+ */
+public final class StagedDatabase {
+    private static final int MAX_ATTEMPTS = 6;
+
+    /** Each transaction of this class may be repeated after it has committed. */
+    private static final Predicate<Exception> IS_TEMPORARY =
+            ConflictBackoff.after(FailureKind.LOCK_TIMEOUT, FailureKind.UNAVAILABLE, FailureKind.UNKNOWN_OUTCOME);
+
+    private final RestoreTarget target;
+    private final long number;
+    private final PortableKeys portable;
+    private final byte[] record;
+
+    private StagedDatabase(RestoreTarget target, long number) {
+        this.target = target;
+        this.number = number;
+        this.portable = new PortableKeys(number);
+        this.record = CatalogKeys.restore(target.database());
+    }
+
+    /** Checks that the target is empty, and replaces an earlier restore of it. */
+    static StagedDatabase begin(RestoreTarget target) {
+        long number = commit(target, transaction -> {
+            checkEmpty(transaction, target);
+            dropStaged(transaction, target);
+            long next = DatabaseDirectory.takeNumber(transaction);
+            transaction.put(CatalogKeys.restore(target.database()), StoredNumber.toBytes(next));
+            return next;
+        });
+        return new StagedDatabase(target, number);
+    }
+
+    /** Removes the unfinished restore of any process. Returns false if there is none. */
+    public static boolean discardAny(RestoreTarget target) {
+        return commit(target, transaction -> dropStaged(transaction, target)) != 0;
+    }
+
+    /** Removes this restore, unless it was published or replaced. */
+    void discard() {
+        new AutonomousTransactions(target.keySpace())
+                .run(transaction -> isCurrent(transaction) ? dropStaged(transaction, target) : 0);
+    }
+
+    /** @param entries portable keys with their values */
+    void write(List<Map.Entry<byte[], byte[]>> entries) {
+        commit(target, transaction -> {
+            checkCurrent(transaction);
+            // A restore that replaces this one drops its ranges, and no write may be committed in a dropped range.
+            transaction.lockShared(record);
+            transaction.owns(CatalogKeys.all(number));
+            entries.forEach(entry -> transaction.put(portable.toStored(entry.getKey()), entry.getValue()));
+            return 0;
+        });
+    }
+
+    long number() {
+        return number;
+    }
+
+    /**
+     * Gives the database its name.
+     *
+     * @param state of its schedule, or null
+     */
+    void publish(DatabaseIdentity identity, ScheduleState state) {
+        byte[] name = CatalogKeys.databaseByName(target.database());
+        commit(target, transaction -> {
+            if (StoredNumber.of(transaction.get(name)) != number) {
+                checkCurrent(transaction);
+                long empty = checkEmpty(transaction, target);
+                if (empty != 0) {
+                    DatabaseDirectory.remove(transaction, empty);
+                }
+                transaction.changesCatalog();
+                transaction.put(CatalogKeys.identity(number), identity.toBytes());
+                if (state != null) {
+                    transaction.put(CatalogKeys.backupScheduleState(number), state.toBytes());
+                }
+                transaction.put(name, StoredNumber.toBytes(number));
+                transaction.delete(record);
+            }
+            return 0;
+        });
+        target.keySpace().raiseCatalogEpoch();
+    }
+
+    private boolean isCurrent(KeyTransaction transaction) {
+        return StoredNumber.of(transaction.get(record)) == number;
+    }
+
+    private void checkCurrent(KeyTransaction transaction) {
+        if (!isCurrent(transaction)) {
+            throw BackupErrors.refused("Another command has replaced or discarded this restore of the database "
+                    + target.database() + ": run one restore at a time.");
+        }
+    }
+
+    /** Returns 1 if there was a restore, otherwise 0. */
+    private static long dropStaged(KeyTransaction transaction, RestoreTarget target) {
+        byte[] record = CatalogKeys.restore(target.database());
+        byte[] stored = transaction.get(record);
+        if (stored == null) {
+            return 0;
+        }
+        if (StoredNumber.of(stored) != 0) {
+            CatalogKeys.all(StoredNumber.of(stored)).forEach(prefix -> KeyRangeRemoval.dropRange(transaction, prefix));
+        }
+        transaction.delete(record);
+        return 1;
+    }
+
+    /** Returns the number of the empty database with the name of the target, or 0 if there is none. */
+    private static long checkEmpty(KeyTransaction transaction, RestoreTarget target) {
+        long existing = StoredNumber.of(transaction.get(CatalogKeys.databaseByName(target.database())));
+        if (existing == 0) {
+            return 0;
+        }
+        CatalogSummary catalog = new CatalogSummary();
+        for (KeyCursor rows = scan(transaction, CatalogKeys.catalogRows(existing)); rows.next(); ) {
+            catalog.add(rows.value());
+        }
+        if (!catalog.isEmpty()) {
+            throw BackupErrors.refused("The database " + target.database() + " is not empty, and a restore overwrites"
+                    + " nothing: choose another name or directory, or run DROP ALL OBJECTS there first.");
+        }
+        // The nodes of a protected cluster accept these writes only from its administrators.
+        if (!target.keySpace().isProtected()
+                && !catalog.acceptsAdministrator(target.user(), target.password())
+                && !administersCluster(transaction, target)) {
+            throw new KeySpaceException(
+                    FailureKind.NOT_AUTHENTICATED,
+                    "The empty database " + target.database()
+                            + " exists, and only its administrator may replace it: check the user and the password.");
+        }
+        return existing;
+    }
+
+    private static boolean administersCluster(KeyTransaction transaction, RestoreTarget target) {
+        return CatalogUsers.read(transaction, DatabaseDirectory.MAIN, CatalogUsers.NONE)
+                .isAdministrator(
+                        target.user(),
+                        SHA256.getKeyPasswordHash(
+                                target.user(), target.password().toCharArray()));
+    }
+
+    private static KeyCursor scan(KeyTransaction transaction, byte[] prefix) {
+        return transaction.scan(prefix, KeyBytes.after(prefix), false, 0);
+    }
+
+    /** Also outlasts an election, and the locks of a killed restore. */
+    static long commit(RestoreTarget target, AutonomousTransactions.Work work) {
+        return ConflictBackoff.repeat(
+                MAX_ATTEMPTS, IS_TEMPORARY, () -> new AutonomousTransactions(target.keySpace()).run(work));
+    }
+}

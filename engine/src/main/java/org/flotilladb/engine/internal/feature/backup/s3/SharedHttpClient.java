@@ -1,0 +1,52 @@
+package org.flotilladb.engine.internal.feature.backup.s3;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps one HTTP client for the process, because Java 17 cannot close one. Its threads are daemons. Thread-safe. */
+final class SharedHttpClient {
+    private static @Nullable HttpClient client;
+    private static String trustedFile = "";
+
+    private SharedHttpClient() {}
+
+    static synchronized HttpClient of(AwsSettings settings) throws BucketException {
+        String file = settings.get("aws.caBundle", "AWS_CA_BUNDLE");
+        if (client == null || !file.equals(trustedFile)) {
+            // With HTTP/2, idle downloads would fill large buffers and block the others on their connection.
+            HttpClient.Builder builder =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(10));
+            client = (file.isEmpty() ? builder : builder.sslContext(trusting(file))).build();
+            trustedFile = file;
+        }
+        return client;
+    }
+
+    private static SSLContext trusting(String file) throws BucketException {
+        try (InputStream in = Files.newInputStream(Path.of(file))) {
+            KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
+            authorities.load(null, null);
+            for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+                authorities.setCertificateEntry("authority" + authorities.size(), each);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(authorities);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+            throw new BucketException("AWS_CA_BUNDLE cannot be read (" + e + "); set it to a PEM file of certificates");
+        }
+    }
+}

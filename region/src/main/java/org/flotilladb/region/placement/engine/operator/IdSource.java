@@ -1,8 +1,0 @@
-package org.flotilladb.region.placement.engine.operator;
-
-/** Allocates unique IDs for Regions and peers. */
-@FunctionalInterface
-public interface IdSource {
-    /** Returns the first of {@code count} consecutive IDs, or 0 if none are available at the moment. */
-    long take(int count);
-}
