@@ -48,7 +48,7 @@ final class ListLargeMethods {
 
     /** Classes of those packages that no statement runs. */
     private static final Pattern RARE_CLASSES =
-            Pattern.compile(".*/(ActivePeers|HibernationManager|StoreFailureDetector|StalenessFunction|AdminNames)\\b.*");
+            Pattern.compile(".*/(ActivePeers|HibernationManager|StoreFailureDetector|StalenessFunction|SqlFunctions)\\b.*");
 
     private static final Set<String> METHODS = new TreeSet<>();
 

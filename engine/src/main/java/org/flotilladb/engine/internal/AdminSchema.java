@@ -12,6 +12,7 @@ import org.flotilladb.engine.internal.feature.admin.JobFunctions;
 import org.flotilladb.engine.internal.feature.admin.SessionFunctions;
 import org.flotilladb.engine.internal.feature.backup.ScheduleFunctions;
 import org.flotilladb.engine.internal.feature.backup.SessionBackups;
+import org.flotilladb.engine.internal.feature.batch.BatchCheckpoint;
 import org.flotilladb.engine.internal.feature.batch.BatchFunctions;
 import org.flotilladb.engine.internal.feature.check.CheckFunctions;
 import org.flotilladb.engine.internal.feature.check.RebuildFunction;
@@ -19,9 +20,9 @@ import org.flotilladb.engine.internal.feature.history.ChangeQuery;
 import org.flotilladb.engine.internal.feature.history.ListenerPage;
 import org.flotilladb.engine.internal.feature.history.PastFunctions;
 import org.flotilladb.engine.internal.feature.history.SubscriptionFunctions;
+import org.flotilladb.engine.internal.h2.FunctionPath;
 import org.flotilladb.engine.internal.h2.H2Expressions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
-import org.flotilladb.engine.internal.session.AdminNames;
 import org.flotilladb.engine.internal.session.StalenessFunction;
 import org.h2.api.ErrorCode;
 import org.h2.command.ddl.CreateTableData;
@@ -99,11 +100,11 @@ final class AdminSchema extends Schema {
         super(
                 database,
                 SCHEMA_ID,
-                AdminNames.schema(database),
+                FunctionPath.schemaName(database),
                 database.getMainSchema().getOwner(),
                 true);
         setTemporary(true);
-        tables = new ClusterTables(this, OBJECT_ID).tables();
+        tables = new ClusterTables(this, OBJECT_ID, BatchCheckpoint::nameOf).tables();
         FUNCTIONS.forEach(this::add);
         complete = true;
     }

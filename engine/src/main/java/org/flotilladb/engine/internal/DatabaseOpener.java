@@ -7,6 +7,7 @@ import java.util.TreeMap;
 import org.flotilladb.engine.SqlDatabase;
 import org.flotilladb.engine.internal.alter.OnlineChanges;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.feature.backup.SessionBackups;
 import org.flotilladb.engine.internal.feature.batch.BatchScheduler;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
@@ -51,8 +52,12 @@ public final class DatabaseOpener {
         H2Preloader.await();
         Map<String, String> rest = new TreeMap<>(settings);
         String ifExists = rest.remove("IFEXISTS");
-        FlotillaDatabase database =
-                new FlotillaDatabase(keySpace, name, rest, "TRUE".equalsIgnoreCase(ifExists), FlotillaSession::new);
+        FlotillaDatabase database = new FlotillaDatabase(
+                keySpace,
+                name,
+                rest,
+                "TRUE".equalsIgnoreCase(ifExists),
+                (opened, user, given) -> new FlotillaSession(opened, user, given, SessionBackups::new));
         database.jobs().continueSchemaChangesWith(job -> OnlineChanges.continueJob(database, job));
         database.jobs().lookForBatchesWith(new BatchScheduler(database)::look);
         return database;

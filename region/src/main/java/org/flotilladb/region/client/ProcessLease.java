@@ -5,12 +5,12 @@ import java.util.Iterator;
 import java.util.List;
 import org.flotilladb.proto.ClusterVersion;
 import org.flotilladb.proto.Envelope;
+import org.flotilladb.proto.LeaseLimits;
 import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.RenewLeaseRequest;
 import org.flotilladb.proto.RenewLeaseResponse;
 import org.flotilladb.region.client.routing.RegionClient;
-import org.flotilladb.region.placement.ProcessLeases;
 
 /**
  * Tells the members of the Placement Driver that this process lives, and which of its transactions have row locks. Leaders ask
@@ -69,7 +69,7 @@ final class ProcessLease {
             owner = owner.toBuilder().setRenewal(owner.getRenewal() + 1).build();
             renewal.setNumber(owner.getRenewal());
             for (Iterator<Long> open = transactions.iterator();
-                    open.hasNext() && renewal.getTransactionsCount() < ProcessLeases.MAX_LISTED; ) {
+                    open.hasNext() && renewal.getTransactionsCount() < LeaseLimits.MAX_TRANSACTIONS; ) {
                 renewal.addTransactions(open.next());
             }
         }

@@ -3,6 +3,7 @@ package org.flotilladb.region.placement;
 import java.util.Collections;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import org.flotilladb.proto.LeaseLimits;
 import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.RenewLeaseRequest;
 import org.flotilladb.region.runtime.Clock;
@@ -13,9 +14,6 @@ import org.flotilladb.region.runtime.Clock;
  * ended. Nothing is stored. Only the event loop uses it.
  */
 public final class ProcessLeases {
-    /** A renewal lists at most so many transactions, the oldest. All younger ones then count as open. */
-    public static final int MAX_LISTED = 10_000;
-
     /** A process without a connection counts as ended after this time. A living one connects again within a second. */
     private static final long RECONNECT_NS = 1_250_000_000L;
 
@@ -51,7 +49,7 @@ public final class ProcessLeases {
         ProcessLease known = leases.get(request.getProcess());
         boolean isTaken =
                 known == null ? leases.size() < MAX_PROCESSES : known.renewal.getNumber() < request.getNumber();
-        if (isTaken && request.getProcess() != 0 && request.getTransactionsCount() <= MAX_LISTED) {
+        if (isTaken && request.getProcess() != 0 && request.getTransactionsCount() <= LeaseLimits.MAX_TRANSACTIONS) {
             leases.put(request.getProcess(), new ProcessLease(request, isConnected));
         }
     }
@@ -75,7 +73,7 @@ public final class ProcessLeases {
             return false;
         }
         int position = Collections.binarySearch(lease.renewal.getTransactionsList(), startTs);
-        boolean isBeyondList = -position - 1 == MAX_LISTED;
+        boolean isBeyondList = -position - 1 == LeaseLimits.MAX_TRANSACTIONS;
         return position >= 0 || isBeyondList || lease.renewal.getNumber() <= owner.getRenewal();
     }
 }

@@ -9,6 +9,7 @@ import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.Optimization;
 import org.flotilladb.engine.DatabaseJobs;
@@ -22,7 +23,6 @@ import org.flotilladb.engine.backup.DatabaseBackups;
 import org.flotilladb.engine.internal.activity.SessionActivity;
 import org.flotilladb.engine.internal.activity.SlowStatementLog;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
-import org.flotilladb.engine.internal.feature.backup.SessionBackups;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.PreparedPlans;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
@@ -71,14 +71,20 @@ public final class FlotillaSession implements MovableSession {
     private final MirrorConnection connection;
     private final StatementRunner runner;
     private final SessionActivity activity;
+    private final Function<SqlSession, DatabaseBackups> backups;
     /** Null after a statement that may have changed it. */
     private KeptState kept;
 
     private volatile boolean closed;
 
-    public FlotillaSession(FlotillaDatabase database, SessionUser user, Map<String, String> settings)
+    public FlotillaSession(
+            FlotillaDatabase database,
+            SessionUser user,
+            Map<String, String> settings,
+            Function<SqlSession, DatabaseBackups> backups)
             throws SQLException {
         this.database = database;
+        this.backups = backups;
         this.login = user;
         this.user = user.name();
         Map<String, String> h2Settings = new TreeMap<>(settings);
@@ -325,7 +331,7 @@ public final class FlotillaSession implements MovableSession {
 
     @Override
     public DatabaseBackups backups() {
-        return new SessionBackups(this);
+        return backups.apply(this);
     }
 
     @Override

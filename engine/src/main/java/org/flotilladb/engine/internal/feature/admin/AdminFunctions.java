@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
-import org.flotilladb.engine.internal.session.AdminNames;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.ClusterAdmin.RegionCheck;
 import org.flotilladb.engine.keyspace.ClusterAdmin.RegionRange;
@@ -33,7 +33,7 @@ public final class AdminFunctions {
     }
 
     private static <T> T onCluster(Connection connection, ClusterCommand<T> command) throws SQLException {
-        return FlotillaFunctions.asAdmin(
+        return SqlFunctions.asAdmin(
                 connection,
                 session -> command.run(CatalogMirror.of(session).keySpace().clusterAdmin()));
     }
@@ -44,7 +44,7 @@ public final class AdminFunctions {
 
     /** {@code CALL FLOTILLA_DROP_DATABASE(name)}: drops a database with all its data and users. */
     public static void dropDatabase(Connection connection, String name) throws SQLException {
-        FlotillaFunctions.asAdmin(connection, session -> {
+        SqlFunctions.asAdmin(connection, session -> {
             KeySpace keySpace = CatalogMirror.of(session).keySpace();
             String own = CatalogMirror.of(session).owner().name();
             if (DatabaseDirectory.MAIN.equals(name)) {
@@ -67,7 +67,7 @@ public final class AdminFunctions {
      * digits.
      */
     public static void splitRegion(Connection connection, long regionId, String hexKey) throws SQLException {
-        FlotillaFunctions.asAdmin(connection, session -> {
+        SqlFunctions.asAdmin(connection, session -> {
             KeySpace keySpace = CatalogMirror.of(session).keySpace();
             byte[] key = key(hexKey);
             RegionRange region = keySpace.clusterAdmin().region(regionId);
@@ -128,14 +128,14 @@ public final class AdminFunctions {
      * equal.
      */
     public static ResultSet checkRegion(Connection connection, long regionId) throws SQLException {
-        SimpleResultSet result = AdminNames.newResult(connection);
+        SimpleResultSet result = SqlFunctions.newResult(connection);
         result.addColumn("REGION_ID", Types.BIGINT, 19, 0);
         result.addColumn("VERDICT", Types.VARCHAR, 20, 0);
         result.addColumn("REPLICAS", Types.INTEGER, 10, 0);
         result.addColumn("CORRUPT_STORES", Types.VARCHAR, 1000, 0);
         result.addColumn("SILENT_STORES", Types.VARCHAR, 1000, 0);
         result.addColumn("MESSAGE", Types.VARCHAR, 10_000, 0);
-        if (!FlotillaFunctions.wantsColumnsOnly(connection)) {
+        if (!SqlFunctions.wantsColumnsOnly(connection)) {
             RegionCheck check = onCluster(connection, cluster -> cluster.check(regionId));
             result.addRow(
                     regionId,
@@ -158,7 +158,7 @@ public final class AdminFunctions {
 
     /** {@code CALL FLOTILLA_COMPACT()}: returns the disk space of deleted rows without waiting for the retention time. */
     public static String compact(Connection connection) throws SQLException {
-        return FlotillaFunctions.asAdmin(connection, session -> {
+        return SqlFunctions.asAdmin(connection, session -> {
             CatalogMirror.of(session).owner().past().closeIdle();
             return CatalogMirror.of(session).keySpace().clusterAdmin().compact();
         });

@@ -13,6 +13,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
+import org.flotilladb.engine.internal.job.JobSchedule;
+import org.flotilladb.engine.internal.job.ScheduleName;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.KeyFormatter;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
@@ -47,7 +49,7 @@ public final class ClusterTables {
     private final int objectId;
     private final Map<String, Table> tables;
 
-    public ClusterTables(Schema schema, int objectId) {
+    public ClusterTables(Schema schema, int objectId, Function<JobSchedule, ScheduleName> scheduleNames) {
         this.schema = schema;
         this.objectId = objectId;
         this.tables = schema.getDatabase().newStringMap();
@@ -122,7 +124,7 @@ public final class ClusterTables {
                         .names().stream().map(name -> new Value[] {text(name)}).iterator(),
                 column("DATABASE_NAME", TEXT));
         add("JOBS", FEW, JobRows::of, JobRows.columns());
-        addForAll("SCHEDULES", FEW, ScheduleRows::of, ScheduleRows.columns());
+        addForAll("SCHEDULES", FEW, session -> ScheduleRows.of(session, scheduleNames), ScheduleRows.columns());
         addForAll("SUBSCRIPTIONS", FEW, SubscriptionRows::of, SubscriptionRows.columns());
         addForAll("INSTANCES", FEW, ActivityRows::instances, ActivityRows.instanceColumns());
         addForAll("SESSIONS", MANY, ActivityRows::sessions, ActivityRows.sessionColumns());

@@ -4,11 +4,12 @@ import static org.flotilladb.engine.internal.feature.admin.ClusterTable.column;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.flotilladb.engine.JobKind;
-import org.flotilladb.engine.internal.feature.batch.stored.ScheduleName;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.JobSchedule;
 import org.flotilladb.engine.internal.job.JobSchedule.RunResult;
+import org.flotilladb.engine.internal.job.ScheduleName;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.h2.engine.SessionLocal;
@@ -39,7 +40,7 @@ final class ScheduleRows {
         };
     }
 
-    static Iterator<Value[]> of(SessionLocal session) {
+    static Iterator<Value[]> of(SessionLocal session, Function<JobSchedule, ScheduleName> names) {
         FlotillaDatabase database = CatalogMirror.of(session).owner();
         User user = session.getUser();
         return database.transactions().read(reader -> {
@@ -48,14 +49,13 @@ final class ScheduleRows {
                     .toList();
             return JobSchedule.all(reader, database.id()).stream()
                     .filter(schedule -> user.isAdmin() || schedule.user().equals(user.getName()))
-                    .map(schedule -> row(schedule, running.contains(schedule.job())))
+                    .map(schedule -> row(schedule, names.apply(schedule), running.contains(schedule.job())))
                     .iterator();
         });
     }
 
-    private static Value[] row(JobSchedule schedule, boolean isRunning) {
+    private static Value[] row(JobSchedule schedule, ScheduleName name, boolean isRunning) {
         RunResult last = schedule.last();
-        ScheduleName name = ScheduleName.of(schedule);
         return new Value[] {
             JobRows.text(name.name()),
             ValueBigint.get(schedule.intervalSeconds()),

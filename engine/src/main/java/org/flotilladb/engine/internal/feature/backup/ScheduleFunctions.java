@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.flotilladb.engine.internal.catalog.DatabaseDirectory;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.feature.backup.place.BackupPlace;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -17,7 +16,7 @@ import org.flotilladb.engine.internal.job.BatchThread;
 import org.flotilladb.engine.internal.job.ScheduleInterval;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.internal.session.AdminNames;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.tools.SimpleResultSet;
@@ -138,14 +137,14 @@ public final class ScheduleFunctions {
      * command {@code status} opens that one.
      */
     public static ResultSet status(Connection connection) throws SQLException {
-        SimpleResultSet result = AdminNames.newResult(connection);
+        SimpleResultSet result = SqlFunctions.newResult(connection);
         result.addColumn("DATABASE_NAME", Types.VARCHAR, 256, 0);
         result.addColumn("SCHEDULE", Types.VARCHAR, 5000, 0);
         result.addColumn("STATE", Types.VARCHAR, 10, 0);
         result.addColumn("AGE_SECONDS", Types.BIGINT, 19, 0);
         result.addColumn("MESSAGE", Types.VARCHAR, 5000, 0);
         result.addColumn("UNSAVED_SECONDS", Types.BIGINT, 19, 0);
-        if (FlotillaFunctions.wantsColumnsOnly(connection)) {
+        if (SqlFunctions.wantsColumnsOnly(connection)) {
             return result;
         }
         FlotillaDatabase own = administered(connection);

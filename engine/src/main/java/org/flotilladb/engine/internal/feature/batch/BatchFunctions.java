@@ -16,9 +16,7 @@ import org.flotilladb.engine.internal.alter.CatalogEdit;
 import org.flotilladb.engine.internal.alter.JobStatement;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
-import org.flotilladb.engine.internal.feature.batch.stored.BatchCheckpoint;
-import org.flotilladb.engine.internal.feature.batch.stored.BatchCheckpoint.RowPosition;
-import org.flotilladb.engine.internal.feature.batch.stored.ScheduleName;
+import org.flotilladb.engine.internal.feature.batch.BatchCheckpoint.RowPosition;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
@@ -27,6 +25,7 @@ import org.flotilladb.engine.internal.job.JobSchedule;
 import org.flotilladb.engine.internal.job.JobSchedule.RunResult;
 import org.flotilladb.engine.internal.job.LeasedJob;
 import org.flotilladb.engine.internal.job.ScheduleInterval;
+import org.flotilladb.engine.internal.job.ScheduleName;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -197,7 +196,7 @@ public final class BatchFunctions {
             KeyTransaction transaction = edit.transaction();
             List<JobSchedule> all = JobSchedule.all(transaction, database.id());
             String key = all.stream()
-                    .filter(each -> ScheduleName.of(each).equals(name))
+                    .filter(each -> BatchCheckpoint.nameOf(each).equals(name))
                     .map(JobSchedule::name)
                     .findFirst()
                     .orElse(name.keyAmong(all));
@@ -237,8 +236,8 @@ public final class BatchFunctions {
             KeyTransaction transaction = edit.transaction();
             List<JobSchedule> all = JobSchedule.all(transaction, database.id());
             JobSchedule before = Stream.<Predicate<JobSchedule>>of(
-                            each -> ScheduleName.of(each).equals(own),
-                            each -> ScheduleName.of(each).isWrittenAs(text),
+                            each -> BatchCheckpoint.nameOf(each).equals(own),
+                            each -> BatchCheckpoint.nameOf(each).isWrittenAs(text),
                             each -> each.isGlobal() && each.name().equals(text))
                     .flatMap(meaning -> all.stream().filter(meaning))
                     .findFirst()

@@ -12,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.JobKind;
 import org.flotilladb.engine.internal.alter.JobStatement;
-import org.flotilladb.engine.internal.feature.batch.stored.BatchCheckpoint;
 import org.flotilladb.engine.internal.job.JobRecord;
 import org.flotilladb.engine.internal.job.JobRegistry;
 import org.flotilladb.engine.internal.job.JobSchedule;

@@ -11,11 +11,10 @@ import java.util.Objects;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.definition.MissingClass;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.feature.check.CheckReport.Finding;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.MirrorCatalog;
-import org.flotilladb.engine.internal.session.AdminNames;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
@@ -43,7 +42,7 @@ public final class CheckFunctions {
     }
 
     private static ResultSet check(Connection connection, boolean all, String tableName) throws SQLException {
-        SimpleResultSet result = AdminNames.newResult(connection);
+        SimpleResultSet result = SqlFunctions.newResult(connection);
         result.addColumn("FINDING", Types.VARCHAR, 20, 0);
         result.addColumn("DAMAGE", Types.BOOLEAN, 1, 0);
         result.addColumn("TABLE_NAME", Types.VARCHAR, 1000, 0);
@@ -51,11 +50,11 @@ public final class CheckFunctions {
         result.addColumn("PRIMARY_KEY", Types.VARCHAR, 10_000, 0);
         result.addColumn("MESSAGE", Types.VARCHAR, 100_000, 0);
         result.addColumn("HEX_KEY", Types.VARCHAR, 100_000, 0);
-        if (FlotillaFunctions.wantsColumnsOnly(connection)) {
+        if (SqlFunctions.wantsColumnsOnly(connection)) {
             return result;
         }
-        return FlotillaFunctions.asAdmin(connection, session -> {
-            CheckReport report = run(session, all ? null : FlotillaFunctions.table(connection, tableName));
+        return SqlFunctions.asAdmin(connection, session -> {
+            CheckReport report = run(session, all ? null : SqlFunctions.table(connection, tableName));
             for (Finding each : report.findings()) {
                 result.addRow(
                         each.kind().name(),

@@ -4,9 +4,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.internal.table.EntryIndex;
 import org.flotilladb.engine.internal.table.KeySpaceTable;
 import org.flotilladb.engine.keyspace.KeyTransaction;
@@ -24,7 +24,7 @@ public final class RebuildFunction {
      * @return how many indexes and entries were written, and which unique indexes have equal values
      */
     public static String rebuild(Connection connection) throws SQLException {
-        return FlotillaFunctions.asAdmin(connection, session -> {
+        return SqlFunctions.asAdmin(connection, session -> {
             CatalogMirror mirror = CatalogMirror.of(session);
             if (mirror.state(session).hasWrites()) {
                 throw new SQLException(

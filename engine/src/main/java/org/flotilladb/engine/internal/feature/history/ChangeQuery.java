@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.internal.catalog.Moments;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.Subscription;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.result.CollectedRows;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.h2.engine.SessionLocal;
@@ -64,7 +64,7 @@ public final class ChangeQuery implements ChangeScan.Receiver {
      */
     public static ResultInterface changes(
             Connection connection, @Nullable String from, @Nullable String to, Value... names) throws SQLException {
-        boolean wantsColumns = FlotillaFunctions.wantsColumnsOnly(connection);
+        boolean wantsColumns = SqlFunctions.wantsColumnsOnly(connection);
         return PastFunctions.called(connection, (session, database) -> {
             try (CollectedRows result = new CollectedRows(session, columns(session), ORDER)) {
                 if (!wantsColumns) {

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.internal.catalog.Moments;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.result.CollectedRows;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.h2.engine.SessionLocal;
 import org.h2.result.ResultInterface;
 import org.h2.table.Column;
@@ -68,7 +68,7 @@ public final class ListenerPage implements ChangeScan.Receiver {
             @Nullable String schema,
             Value... names)
             throws SQLException {
-        boolean wantsColumns = FlotillaFunctions.wantsColumnsOnly(connection);
+        boolean wantsColumns = SqlFunctions.wantsColumnsOnly(connection);
         return PastFunctions.called(connection, (session, database) -> {
             try (CollectedRows result = new CollectedRows(session, columns(session), (a, b) -> 0)) {
                 if (!wantsColumns) {

@@ -13,7 +13,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
-import org.flotilladb.engine.internal.feature.admin.FlotillaFunctions;
 import org.flotilladb.engine.internal.h2.H2Sessions;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.BatchThread;
@@ -21,6 +20,7 @@ import org.flotilladb.engine.internal.mirror.CatalogMirror;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.result.CollectedRows;
 import org.flotilladb.engine.internal.session.FlotillaSession;
+import org.flotilladb.engine.internal.session.SqlFunctions;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.command.CommandInterface;
 import org.h2.engine.SessionLocal;
@@ -95,7 +95,7 @@ public final class PastFunctions {
     /** {@code FLOTILLA_AS_OF(moment, query)}: runs a query on a past state of the database. Only for administrators. */
     public static ResultInterface asOf(Connection connection, @Nullable String moment, @Nullable String query)
             throws SQLException {
-        boolean wantsColumns = FlotillaFunctions.wantsColumnsOnly(connection);
+        boolean wantsColumns = SqlFunctions.wantsColumnsOnly(connection);
         return called(connection, (session, database) -> {
             if (session.isParsingCreateView() || session.getDatabase().isStarting()) {
                 throw SqlErrorConverter.invalid("A view cannot use FLOTILLA_AS_OF, because its moment would leave the"

@@ -1,8 +1,10 @@
-package org.flotilladb.engine.internal.feature.batch.stored;
+package org.flotilladb.engine.internal.feature.batch;
 
 import org.flotilladb.engine.internal.alter.JobStatement;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
+import org.flotilladb.engine.internal.job.JobSchedule;
+import org.flotilladb.engine.internal.job.ScheduleName;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,12 @@ public record BatchCheckpoint(JobStatement statement, long userDrops, String sch
         public RowPosition after(long upTo, long visited, long changed) {
             return new RowPosition(table, upTo + 1, last, upTo == last, visitedRows + visited, changedRows + changed);
         }
+    }
+
+    /** The schema is empty for the format of a newer release. */
+    public static ScheduleName nameOf(JobSchedule schedule) {
+        BatchCheckpoint checkpoint = of(schedule.firstCheckpoint());
+        return ScheduleName.in(checkpoint == null ? "" : checkpoint.statement().schema(), schedule.name());
     }
 
     public BatchCheckpoint at(RowPosition next) {

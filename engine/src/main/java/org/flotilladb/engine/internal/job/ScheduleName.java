@@ -1,7 +1,6 @@
-package org.flotilladb.engine.internal.feature.batch.stored;
+package org.flotilladb.engine.internal.job;
 
 import java.util.List;
-import org.flotilladb.engine.internal.job.JobSchedule;
 import org.h2.util.StringUtils;
 
 /**
@@ -13,12 +12,6 @@ public record ScheduleName(String schema, String name) {
     public static ScheduleName in(String schema, String text) {
         String prefix = new ScheduleName(schema, "").qualified();
         return new ScheduleName(schema, text.startsWith(prefix) ? text.substring(prefix.length()) : text);
-    }
-
-    /** The schema is empty for the format of a newer release. */
-    public static ScheduleName of(JobSchedule schedule) {
-        BatchCheckpoint checkpoint = BatchCheckpoint.of(schedule.firstCheckpoint());
-        return in(checkpoint == null ? "" : checkpoint.statement().schema(), schedule.name());
     }
 
     private String qualified() {
