@@ -70,6 +70,10 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <artifact>org.flotilladb:flotilla-region</artifact>
+                  <excludes><exclude>org/flotilladb/region/simulated/**</exclude></excludes>
+                </filter>
+                <filter>
                   <artifact>com.google.protobuf:*</artifact>
                   <excludes><exclude>google/protobuf/**</exclude></excludes>
                 </filter>

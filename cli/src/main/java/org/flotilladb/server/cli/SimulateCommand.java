@@ -12,7 +12,7 @@ import org.flotilladb.tools.simulation.FaultKind;
 import org.flotilladb.tools.simulation.SimulationReport;
 import org.flotilladb.tools.simulation.SimulationRunner;
 import org.flotilladb.tools.simulation.SimulationSettings;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

@@ -18,23 +18,23 @@ import org.flotilladb.engine.memory.MemoryKeySpace;
  * Several processes that share one in-memory key space, and helper methods that run SQL on them. Closing the fixture
  * verifies that no transactions and locks remain.
  */
-final class SqlFixture implements AutoCloseable {
-    static final String USER = "SA";
+public final class SqlFixture implements AutoCloseable {
+    public static final String USER = "SA";
     /** Tests that expect a timeout set a shorter one. The default allows for a busy machine. */
     private static final String PATIENT_MS = "60000";
 
-    final MemoryCluster cluster = new MemoryCluster();
+    public final MemoryCluster cluster = new MemoryCluster();
     private final List<MemoryKeySpace> keySpaces = new ArrayList<>();
     private final List<SqlDatabase> databases = new ArrayList<>();
     private final List<SqlSession> sessions = new ArrayList<>();
 
     /** Opens the database in an additional process. */
-    SqlDatabase process(String... settings) throws SQLException {
+    public SqlDatabase process(String... settings) throws SQLException {
         return open(cluster.process(), settings);
     }
 
     /** Opens the database in a process that uses the cluster exclusively. */
-    SqlDatabase onlyProcess() throws SQLException {
+    public SqlDatabase onlyProcess() throws SQLException {
         return open(cluster.onlyProcess());
     }
 
@@ -45,7 +45,7 @@ final class SqlFixture implements AutoCloseable {
         return database;
     }
 
-    static Map<String, String> map(String... settings) {
+    public static Map<String, String> map(String... settings) {
         Map<String, String> result = new java.util.TreeMap<>();
         for (String setting : settings) {
             int at = setting.indexOf('=');
@@ -54,7 +54,7 @@ final class SqlFixture implements AutoCloseable {
         return result;
     }
 
-    SqlSession session(SqlDatabase database, String... settings) throws SQLException {
+    public SqlSession session(SqlDatabase database, String... settings) throws SQLException {
         Map<String, String> all = map(settings);
         all.putIfAbsent("LOCK_TIMEOUT", PATIENT_MS);
         SqlSession session = database.connect(USER, "secret".toCharArray(), all);
@@ -65,19 +65,19 @@ final class SqlFixture implements AutoCloseable {
     }
 
     /** Opens a session in a new process. */
-    SqlSession session(String... settings) throws SQLException {
+    public SqlSession session(String... settings) throws SQLException {
         return session(process(settings));
     }
 
     /** Closes all sessions except one. */
-    void closeSessionsExcept(SqlSession kept) {
+    public void closeSessionsExcept(SqlSession kept) {
         synchronized (sessions) {
             sessions.stream().filter(session -> session != kept).forEach(SqlSession::close);
         }
     }
 
     /** Runs statements. Returns the update count of the last one, -1 for a query. */
-    static int run(SqlSession session, String... statements) throws SQLException {
+    public static int run(SqlSession session, String... statements) throws SQLException {
         int[] count = new int[1];
         for (String sql : statements) {
             session.execute(sql, h2 -> {
@@ -92,7 +92,7 @@ final class SqlFixture implements AutoCloseable {
     }
 
     /** Returns the rows as text: columns separated by commas, rows by semicolons. */
-    static String query(SqlSession session, String sql) throws SQLException {
+    public static String query(SqlSession session, String sql) throws SQLException {
         return session.execute(sql, h2 -> {
             try (Statement statement = h2.createStatement();
                     ResultSet rows = statement.executeQuery(sql)) {
@@ -110,7 +110,7 @@ final class SqlFixture implements AutoCloseable {
     }
 
     /** Runs a statement that must fail, and returns its exception. */
-    static SQLException fails(SqlSession session, String sql) {
+    public static SQLException fails(SqlSession session, String sql) {
         try {
             run(session, sql);
         } catch (SQLException e) {
@@ -119,7 +119,7 @@ final class SqlFixture implements AutoCloseable {
         throw new AssertionError("no error: " + sql);
     }
 
-    static void check(SqlSession session, String sql, String expected) throws SQLException {
+    public static void check(SqlSession session, String sql, String expected) throws SQLException {
         assertEquals(expected, query(session, sql), sql);
     }
 

@@ -11,17 +11,17 @@ import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 
 /** Edits the stored catalog of a fixture, as another release would. Only processes that open the database later notice it. */
-final class StoredCatalog {
+public final class StoredCatalog {
     private static final long DATABASE = 1;
 
     private final AutonomousTransactions transactions;
 
-    StoredCatalog(SqlFixture fixture) {
+    public StoredCatalog(SqlFixture fixture) {
         this.transactions = new AutonomousTransactions(fixture.cluster.process());
     }
 
     /** Replaces a text in all definitions. */
-    void replace(String from, String to) {
+    public void replace(String from, String to) {
         long changed = transactions.run(transaction -> {
             long count = 0;
             for (byte[] key : keys(CatalogKeys.catalogRows(DATABASE))) {
@@ -37,19 +37,19 @@ final class StoredCatalog {
     }
 
     /** Earlier releases have recorded no settings. */
-    void removeSettings() {
+    public void removeSettings() {
         transactions.run(transaction -> {
             transaction.delete(CatalogKeys.settings(DATABASE));
             return 0;
         });
     }
 
-    int definitionCount() {
+    public int definitionCount() {
         return keys(CatalogKeys.catalogRows(DATABASE)).size();
     }
 
     /** Returns the number of rows and index entries of all tables. */
-    int tableKeyCount() {
+    public int tableKeyCount() {
         return keys(CatalogKeys.tables(DATABASE)).size();
     }
 

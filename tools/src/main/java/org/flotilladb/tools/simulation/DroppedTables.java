@@ -12,9 +12,9 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.workload.SessionReads;
 
 /**

@@ -8,9 +8,9 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.MvccKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Causes faults. The seed determines their kind, target, time and duration. {@link SimWorld} starts it; each fault is an event in the

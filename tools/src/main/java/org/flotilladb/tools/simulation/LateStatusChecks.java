@@ -10,9 +10,9 @@ import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.workload.SimHistory.Op;
 
 /**

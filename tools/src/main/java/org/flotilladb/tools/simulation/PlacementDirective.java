@@ -11,8 +11,8 @@ import org.flotilladb.proto.PlacementSettings;
 import org.flotilladb.proto.SetSettingsRequest;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Sends requests to the leader of the Placement Driver. It sets short timeouts that suit a short run, and allocates the

@@ -10,7 +10,7 @@ import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.common.PeerView;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 
 /**
  * Checks the members of the Placement Driver on all nodes: records of the same version are equal, and a removed peer

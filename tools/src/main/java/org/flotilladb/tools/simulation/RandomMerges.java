@@ -13,8 +13,8 @@ import org.flotilladb.proto.RefuseMergeRequest;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Requests merges of adjacent Regions at random, as the operators of the Placement Driver do. Some requests are

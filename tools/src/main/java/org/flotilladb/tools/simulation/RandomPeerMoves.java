@@ -15,9 +15,9 @@ import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.TransferLeaderRequest;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.common.PeerView;
-import org.flotilladb.tools.simulation.runtime.SimNode;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 
 /**
  * Requests membership changes at random, as the operators of the Placement Driver do: learners are added, promoted and

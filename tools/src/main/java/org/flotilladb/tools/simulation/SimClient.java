@@ -7,7 +7,7 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.RandomSource;
-import org.flotilladb.tools.simulation.runtime.SimNode;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.workload.LockSession;
 import org.flotilladb.tools.simulation.workload.MutexSession;
 import org.flotilladb.tools.simulation.workload.SimSession;

@@ -9,8 +9,8 @@ import org.flotilladb.proto.JoinResponse;
 import org.flotilladb.proto.MessageTransport;
 import org.flotilladb.proto.PlacementRequest;
 import org.flotilladb.proto.PlacementResponse;
-import org.flotilladb.tools.simulation.runtime.SimNode;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.region.simulated.SimNode;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 
 /**
  * Repeats the join request of a node with an empty disk until it succeeds. Each incarnation of the node has a new

@@ -16,6 +16,11 @@ import org.flotilladb.region.runtime.NewestRows;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.simulated.BlockComparison;
+import org.flotilladb.region.simulated.SimCrash;
+import org.flotilladb.region.simulated.SimKvStore;
+import org.flotilladb.region.simulated.SimLogStore;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.blocks.BlockMemory;
 import org.flotilladb.region.store.blocks.BlockSettings;
@@ -24,14 +29,9 @@ import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreSettings;
-import org.flotilladb.tools.simulation.check.BlockComparison;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimCrash;
-import org.flotilladb.tools.simulation.runtime.SimKvStore;
-import org.flotilladb.tools.simulation.runtime.SimLogStore;
-import org.flotilladb.tools.simulation.runtime.SimNode;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
 /** A simulated node. Its disks persist, and each incarnation has a new process with a Store. */
 final class SimServer {

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.flotilladb.tools.simulation.workload.SimHistory;
 
 /**

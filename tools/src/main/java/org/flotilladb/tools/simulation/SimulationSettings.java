@@ -7,9 +7,9 @@ import java.util.function.Supplier;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimLogStore;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.common.SplitSettings;
-import org.flotilladb.tools.simulation.runtime.SimLogStore;
 
 /**
  * The settings of a run. The seed determines everything else.

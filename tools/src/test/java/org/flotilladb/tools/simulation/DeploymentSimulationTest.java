@@ -19,7 +19,7 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.store.common.StoreRole;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

@@ -12,7 +12,7 @@ import org.flotilladb.tools.history.ClientOperation;
 import org.flotilladb.tools.history.ConsistencyLevel;
 import org.flotilladb.tools.history.HistoryVerdict;
 import org.flotilladb.tools.history.check.HistoryCheckers;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

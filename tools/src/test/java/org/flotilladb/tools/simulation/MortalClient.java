@@ -11,8 +11,8 @@ import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.TransactionRequests;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /** A client process that records its messages and dies before or after one of them. */
 final class MortalClient implements MessageTransport {

@@ -26,7 +26,7 @@ import org.flotilladb.raft.MessageType;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.store.common.PeerView;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

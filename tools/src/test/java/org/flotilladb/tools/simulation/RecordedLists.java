@@ -14,6 +14,7 @@ import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.tools.history.ClientHistory;
 import org.flotilladb.tools.history.ClientOperation;
 import org.flotilladb.tools.history.ConsistencyLevel;
@@ -21,7 +22,6 @@ import org.flotilladb.tools.history.HistoryStep;
 import org.flotilladb.tools.history.OperationOutcome;
 import org.flotilladb.tools.history.WorkloadKind;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimTime;
 
 /**
  * Transactions that read lists and append to them, at one isolation level. Each has one to eight steps on one to four

@@ -24,15 +24,15 @@ import org.flotilladb.region.client.common.ClientSettings;
 import org.flotilladb.region.runtime.FailPoints;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.simulated.EventHash;
+import org.flotilladb.region.simulated.FaultCounts;
+import org.flotilladb.region.simulated.SimNetwork;
+import org.flotilladb.region.simulated.SimNode;
+import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
-import org.flotilladb.tools.simulation.runtime.EventHash;
-import org.flotilladb.tools.simulation.runtime.FaultCounts;
-import org.flotilladb.tools.simulation.runtime.SimNetwork;
-import org.flotilladb.tools.simulation.runtime.SimNode;
-import org.flotilladb.tools.simulation.runtime.SimTime;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
+import org.flotilladb.tools.simulation.check.SimulationFailure;
 
 /**
  * Instances that come and go, a name server that may give wrong answers, and a client that writes all the time. It fails as soon as there

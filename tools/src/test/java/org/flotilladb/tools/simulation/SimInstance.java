@@ -11,6 +11,9 @@ import org.flotilladb.proto.StorePhase;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.system.SeededRandom;
+import org.flotilladb.region.simulated.SimKvStore;
+import org.flotilladb.region.simulated.SimLogStore;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.region.storage.memory.MemoryKvStore;
 import org.flotilladb.region.store.Store;
 import org.flotilladb.region.store.cluster.ClusterDiscovery;
@@ -20,9 +23,6 @@ import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.common.StoreRole;
 import org.flotilladb.region.store.common.StoreSettings;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
-import org.flotilladb.tools.simulation.runtime.SimKvStore;
-import org.flotilladb.tools.simulation.runtime.SimLogStore;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /** An instance of a deployment over all its incarnations. It starts by discovery, and ends like a node that receives SIGTERM. */
 final class SimInstance {

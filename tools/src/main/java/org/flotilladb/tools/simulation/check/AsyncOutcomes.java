@@ -7,11 +7,10 @@ import java.util.TreeSet;
 import org.flotilladb.proto.Family;
 import org.flotilladb.proto.KeyWrite;
 import org.flotilladb.proto.MutationKind;
+import org.flotilladb.region.simulated.FaultCounts;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.WriteRecord;
-import org.flotilladb.tools.simulation.runtime.FaultCounts;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -15,11 +15,10 @@ import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.EntryType;
 import org.flotilladb.region.placement.PlacementGroup;
 import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.simulated.FaultCounts;
+import org.flotilladb.region.simulated.SimLogStore;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.WriteRecord;
-import org.flotilladb.tools.simulation.runtime.FaultCounts;
-import org.flotilladb.tools.simulation.runtime.SimLogStore;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
 /**
  * The invariants between nodes, checked after every step: one leader for each term, equal logs, no lost committed

@@ -9,7 +9,6 @@ import org.flotilladb.proto.Region;
 import org.flotilladb.region.group.GroupMembership;
 import org.flotilladb.region.store.common.PeerView;
 import org.flotilladb.region.store.mvcc.MvccKeys;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
 /**
  * Tracks damaged replicas. It checks that a Store stops using a replica after it has read a damaged row, and that it

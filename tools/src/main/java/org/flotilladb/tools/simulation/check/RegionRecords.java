@@ -10,7 +10,6 @@ import org.flotilladb.proto.MergedRegion;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
 import org.flotilladb.proto.RegionEpoch;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
 /**
  * Checks the Region records of all nodes: records of the same epoch are equal, a removed peer does not return, and the

@@ -22,7 +22,6 @@ import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.store.mvcc.LockRecord;
 import org.flotilladb.region.store.mvcc.MvccCommands;
 import org.flotilladb.region.store.mvcc.MvccKeys;
-import org.flotilladb.tools.simulation.runtime.SimulationFailure;
 
 /**
  * The expected data of each Region after each of its entries. This is a second, simple implementation of apply. It

@@ -9,10 +9,10 @@ import java.util.regex.Pattern;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.simulated.FaultCounts;
+import org.flotilladb.region.simulated.SimNode;
+import org.flotilladb.region.simulated.SimTime;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.FaultCounts;
-import org.flotilladb.tools.simulation.runtime.SimNode;
-import org.flotilladb.tools.simulation.runtime.SimTime;
 
 /**
  * Records the lock requests of the {@link LockSession}s and checks the responses. If a transaction fails because of a

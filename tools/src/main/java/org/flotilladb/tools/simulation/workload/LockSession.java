@@ -10,8 +10,8 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 import org.flotilladb.tools.simulation.workload.DeadlockOracle.Locker;
 
 /**

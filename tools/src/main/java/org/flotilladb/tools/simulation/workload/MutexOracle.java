@@ -5,9 +5,9 @@ import java.util.TreeMap;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.common.ClientException;
+import org.flotilladb.region.simulated.FaultCounts;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.FaultCounts;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Checks mutual exclusion. The holders of one lock of FOR UPDATE count in other transactions, so no number may be committed

@@ -8,8 +8,8 @@ import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * A session that takes one lock of FOR UPDATE, and counts in other transactions while it has it, as a migration tool does. Each

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.flotilladb.region.client.Transaction;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.runtime.RandomSource;
+import org.flotilladb.region.simulated.SimNode;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.SimNode;
 
 /**
  * Statements of a session that read the newest versions without a timestamp, from the replica in this process or from

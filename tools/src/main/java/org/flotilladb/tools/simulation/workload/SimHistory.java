@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import org.flotilladb.region.simulated.EventHash;
 import org.flotilladb.tools.simulation.check.ClusterInvariants;
 import org.flotilladb.tools.simulation.check.WorkloadKeys;
-import org.flotilladb.tools.simulation.runtime.EventHash;
 
 /**
  * The observations of all clients: the outcome of each transaction, in the order in which the clients learned it, the

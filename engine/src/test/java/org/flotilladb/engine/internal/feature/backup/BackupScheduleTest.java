@@ -1,0 +1,443 @@
+package org.flotilladb.engine.internal.feature.backup;
+
+import static org.flotilladb.engine.internal.SqlFixture.check;
+import static org.flotilladb.engine.internal.SqlFixture.fails;
+import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.backup.BackupListener;
+import org.flotilladb.engine.backup.RestoreTarget;
+import org.flotilladb.engine.backup.ScheduleHost;
+import org.flotilladb.engine.factory.BackgroundWork;
+import org.flotilladb.engine.factory.SqlDatabases;
+import org.flotilladb.engine.factory.StoredBackups;
+import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
+import org.flotilladb.engine.internal.codec.CatalogKeys;
+import org.flotilladb.engine.internal.job.JobRegistry;
+import org.flotilladb.engine.keyspace.KeySpace;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Scheduled backups on clocks that the test moves, and the restore of a new database. */
+class BackupScheduleTest {
+    private static final long HOUR_MS = 3_600_000;
+    private static final String STATE = "SELECT STATE FROM FLOTILLA_BACKUP_STATUS()";
+
+    private final SqlFixture source = new SqlFixture();
+    private final SqlFixture target = new SqlFixture();
+    private final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis() + HOUR_MS);
+    private final AtomicLong nowNs = new AtomicLong();
+    private final List<BackupScheduler> schedulers = new ArrayList<>();
+    private SqlSession session;
+    private Path backups;
+
+    @BeforeEach
+    void open(@TempDir Path folder) throws SQLException {
+        backups = folder.resolve("backups");
+        session = source.session();
+        run(session, "CREATE TABLE T(ID INT PRIMARY KEY) AS VALUES 1");
+        schedule(3);
+    }
+
+    @AfterEach
+    void close() {
+        schedulers.forEach(BackupScheduler::close);
+        source.close();
+        target.close();
+    }
+
+    private void schedule(int keep) throws SQLException {
+        run(session, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', " + keep + ")");
+    }
+
+    private BackupScheduler process() {
+        KeySpace keySpace = source.cluster.process();
+        BackupScheduler scheduler = new BackupScheduler(() -> keySpace, nowMs::get, nowNs::get);
+        schedulers.add(scheduler);
+        return scheduler;
+    }
+
+    private List<Integer> numbers() throws IOException {
+        try (Stream<Path> files = Files.list(backups)) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(".backup"))
+                    .map(name -> Integer.valueOf(name.substring(0, 6)))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private RestoreTarget newDatabase() {
+        return new RestoreTarget(target.cluster.process(), "main", SqlFixture.USER, "secret", false);
+    }
+
+    /** Runs an action once, before the first commit while a backup has its temporary file. */
+    private void duringBackup(Runnable action) {
+        AtomicBoolean hasRun = new AtomicBoolean();
+        Thread test = Thread.currentThread();
+        source.cluster.beforeEachCommit(() -> {
+            String[] names = backups.toFile().list((directory, name) -> name.endsWith(".partial"));
+            if (Thread.currentThread() == test && names != null && names.length > 0 && !hasRun.getAndSet(true)) {
+                action.run();
+            }
+        });
+    }
+
+    @Test
+    void processesTakeOneBackupInEachIntervalAndKeepTheNewest() throws Exception {
+        List<BackupScheduler> processes = List.of(process(), process());
+        check(session, STATE, "NONE");
+        for (int half = 0; half < 10; half++) {
+            // Each instance of an application sets the schedule at its start.
+            schedule(3);
+            processes.get(half / 2 % 2).poll();
+            processes.forEach(BackupScheduler::poll);
+            nowMs.addAndGet(HOUR_MS / 2);
+        }
+        assertEquals(List.of(3, 4, 5), numbers());
+        check(session, STATE, "DONE");
+
+        run(session, "CALL FLOTILLA_UNSCHEDULE_BACKUP()");
+        processes.forEach(BackupScheduler::poll);
+        assertEquals(List.of(3, 4, 5), numbers());
+        check(session, STATE, "");
+    }
+
+    @Test
+    void scheduleKeepsTheParentsOfAnIncrementalBackup() throws Exception {
+        schedule(2);
+        BackupScheduler process = process();
+        process.poll();
+        run(session, "CALL FLOTILLA_BACKUP('" + backups + "')");
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        assertEquals(List.of(1, 2, 3), numbers());
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        assertEquals(List.of(3, 4), numbers());
+    }
+
+    @Test
+    void scheduleDeletesNoBackupsFromBeforeItsStart() throws Exception {
+        BackupScheduler process = process();
+        nowMs.addAndGet(-3 * HOUR_MS);
+        process.poll();
+        nowMs.addAndGet(3 * HOUR_MS);
+        for (int hour = 0; hour < 4; hour++) {
+            process.poll();
+            nowMs.addAndGet(HOUR_MS);
+        }
+        assertEquals(List.of(1, 3, 4, 5), numbers());
+    }
+
+    @Test
+    void secondProcessWaitsForARunningBackup() throws Exception {
+        BackupScheduler second = process();
+        duringBackup(second::poll);
+        process().poll();
+        assertEquals(List.of(1), numbers());
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "DONE");
+    }
+
+    @Test
+    void secondProcessTakesOverFromOneThatHangs() throws Exception {
+        BackupScheduler second = process();
+        duringBackup(() -> {
+            second.poll();
+            nowNs.addAndGet(JobRegistry.LEASE_NS);
+            second.poll();
+        });
+        assertThrows(RuntimeException.class, process()::poll);
+        assertEquals(List.of(1), numbers());
+        check(session, STATE, "DONE");
+    }
+
+    @Test
+    void failureIsShownAndRepeatedBeforeTheNextInterval() throws Exception {
+        Files.writeString(backups, "no directory");
+        BackupScheduler process = process();
+        process.poll();
+        process.poll();
+        check(session, "SELECT STATE, MESSAGE LIKE '%is no directory%' FROM FLOTILLA_BACKUP_STATUS()", "FAILED,TRUE");
+        check(session, "SELECT STATE FROM FLOTILLA.JOBS", "FAILED");
+
+        Files.delete(backups);
+        nowMs.addAndGet(HOUR_MS / 12);
+        process.poll();
+        check(session, STATE, "DONE");
+    }
+
+    @Test
+    void scheduleDeletesNoBackupsOfAnotherDatabase() throws Exception {
+        process().poll();
+        run(session, "CALL FLOTILLA_UNSCHEDULE_BACKUP()");
+        RestoreTarget other = new RestoreTarget(source.cluster.process(), "other", SqlFixture.USER, "secret", false);
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, other));
+        try (SqlDatabase database = SqlDatabases.open(other.keySpace(), "other", Map.of());
+                SqlSession copy = database.connect(SqlFixture.USER, "secret".toCharArray(), Map.of())) {
+            check(copy, STATE, "");
+            run(copy, "CALL FLOTILLA_SCHEDULE_BACKUP('" + backups + "', '1h', 1)");
+        }
+        process().poll();
+        check(session, "SELECT DATABASE_NAME, STATE FROM FLOTILLA_BACKUP_STATUS()", "other,FAILED");
+        assertEquals(List.of(1), numbers());
+    }
+
+    private static void checkFailure(SqlSession of, String part) throws SQLException {
+        String status = SqlFixture.query(of, "SELECT STATE, MESSAGE FROM FLOTILLA_BACKUP_STATUS()");
+        assertTrue(status.startsWith("FAILED") && status.contains(part), status);
+    }
+
+    private void pollLater(BackupScheduler process) {
+        nowMs.addAndGet(HOUR_MS / 12);
+        process.poll();
+    }
+
+    @Test
+    void placeIsHandedOverOnceByItsCommand() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        SqlSession other = target.session();
+        String backup = "CALL FLOTILLA_BACKUP('" + backups + "', TRUE)";
+        String takeOver = "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')";
+        assertTrue(fails(other, backup).getMessage().contains(takeOver));
+        run(other, takeOver, backup);
+        pollLater(process);
+        checkFailure(session, "has written the newest backup there, 000002");
+        run(session, takeOver);
+        process.poll();
+        check(session, STATE, "DONE");
+        assertEquals("55000", fails(other, backup).getSQLState());
+        assertEquals(List.of(1, 2, 3), numbers());
+    }
+
+    @Test
+    void originalPublishesNothingAfterATakeOverDuringItsBackup() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        duringBackup(() ->
+                assertDoesNotThrow(() -> StoredBackups.restoreIfMissing(backups.toString(), true, newDatabase())));
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        checkFailure(session, "has taken over");
+        assertEquals(List.of(1), numbers());
+    }
+
+    @Test
+    void earlierStateOfTheOwnerHidesNoLaterBackup() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        AutonomousTransactions keys = new AutonomousTransactions(source.cluster.process());
+        byte[] earlier = keys.read(reader -> reader.get(CatalogKeys.identity(1)));
+        run(session, "CALL FLOTILLA_BACKUP('" + backups + "')");
+        keys.run(transaction -> {
+            transaction.put(CatalogKeys.identity(1), earlier);
+            return 0;
+        });
+        pollLater(process);
+        checkFailure(session, "or a later state of it");
+        run(session, "CALL FLOTILLA_TAKE_OVER_BACKUPS('" + backups + "')");
+        process.poll();
+        check(session, STATE, "DONE");
+    }
+
+    @Test
+    void vanishedPlaceIsReportedAndNotCreatedAgain() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        Path away = Files.move(backups, backups.resolveSibling("away"));
+        pollLater(process);
+        checkFailure(session, "have vanished");
+        assertEquals(1, BackgroundWork.of(source.cluster.process()).failedSchedules());
+        nowMs.addAndGet(HOUR_MS);
+        process.poll();
+        assertFalse(Files.exists(backups));
+        Files.move(away, backups);
+        pollLater(process);
+        check(session, STATE, "DONE");
+        Files.delete(Path.of(StoredBackups.list(backups.toString()).get(1)));
+        pollLater(process);
+        checkFailure(session, "was removed");
+        pollLater(process);
+        assertEquals(List.of(1, 2), numbers());
+    }
+
+    @Test
+    void protectedClusterWritesOnlyToTheAllowedPlaces() throws Exception {
+        source.cluster.protect();
+        assertEquals(
+                "42501", assertThrows(SQLException.class, () -> schedule(2)).getSQLState());
+        List<String> allowed =
+                new ArrayList<>(List.of(backups.resolveSibling("back").toString()));
+        KeySpace keys = source.cluster.process();
+        BackupScheduler process = new BackupScheduler(
+                new ScheduleHost() {
+                    @Override
+                    public KeySpace keySpace() {
+                        return keys;
+                    }
+
+                    @Override
+                    public List<String> allowedPlaces() {
+                        return allowed;
+                    }
+                },
+                nowMs::get,
+                nowNs::get);
+        schedulers.add(process);
+        process.poll();
+        checkFailure(session, "BACKUP_PLACES");
+        allowed.add(backups.getParent().toString());
+        pollLater(process);
+        check(session, STATE, "DONE");
+        assertEquals("", process.checkPlace(1, nowMs.get()));
+        assertTrue(process.checkPlace(1, nowMs.get() + HOUR_MS).contains("same shared directory"));
+    }
+
+    @Test
+    void cutOffBackupIsReported() throws Exception {
+        BackupScheduler process = process();
+        process.poll();
+        Files.writeString(Path.of(StoredBackups.list(backups.toString()).get(0)), "FLOTILLA");
+        pollLater(process);
+        checkFailure(session, "is damaged");
+    }
+
+    @Test
+    void restoreFromAMovedPlaceDoesNotCreateTheFormerOne() throws Exception {
+        process().poll();
+        StoredBackups.restoreIfMissing(
+                Files.move(backups, backups.resolveSibling("moved")).toString(), true, newDatabase());
+        KeySpace keys = target.cluster.process();
+        try (BackupScheduler restored = new BackupScheduler(() -> keys, nowMs::get, nowNs::get)) {
+            restored.poll();
+        }
+        checkFailure(target.session(), "have vanished");
+        assertFalse(Files.exists(backups));
+        assertNull(StoredBackups.checkRestored(backups.resolveSibling("moved").toString(), true, newDatabase()));
+    }
+
+    @Test
+    void databaseThatAClientHasCreatedFirstIsNotTakenForRestored() throws Exception {
+        run(target.session(), "CREATE TABLE MAILS(N INT)");
+        assertNull(StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
+        process().poll();
+        assertTrue(StoredBackups.checkRestored(backups.toString(), false, newDatabase())
+                .contains("began empty"));
+        assertThrows(SQLException.class, () -> StoredBackups.checkRestored(backups.toString(), true, newDatabase()));
+    }
+
+    private void checkNoStart(Path from, boolean isRequired, String part) throws SQLException {
+        SQLException e = assertThrows(
+                SQLException.class, () -> StoredBackups.restoreIfMissing(from.toString(), isRequired, newDatabase()));
+        assertTrue(e.getMessage().contains(part), e.getMessage());
+        assertEquals(0, target.cluster.liveKeys());
+    }
+
+    @Test
+    void onlyAnUnusedPlaceBeginsAnEmptyDatabase() throws Exception {
+        checkNoStart(backups, true, "there is no backup");
+        checkNoStart(backups.resolve("shop.backup"), false, "does not exist");
+        process().poll();
+        checkNoStart(backups.getParent(), false, "is not empty (backups)");
+        Files.delete(Path.of(StoredBackups.list(backups.toString()).get(0)));
+        checkNoStart(backups, false, "is not empty (.flotilla-owner)");
+        Files.move(backups.resolve(".flotilla-owner"), backups.resolve("lost+found"));
+        assertFalse(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        check(target.session(), "SHOW TABLES", "");
+    }
+
+    @Test
+    void wrongSchedulesAreExplained() {
+        for (String arguments : List.of(
+                "'d', 'hourly', 1",
+                "'d', '0s', 1",
+                "'d', NULL, 1",
+                "'d', '1h', 0",
+                "'', '1h', 1",
+                "'gs://b/a', '1h', 1",
+                "'s3:/bucket', '1h', 1")) {
+            String message = fails(session, "CALL FLOTILLA_SCHEDULE_BACKUP(" + arguments + ")")
+                    .getMessage();
+            assertTrue(message.matches("(?s).*(is no interval|must be from 1|is empty|cannot use).*"), message);
+        }
+    }
+
+    @Test
+    void newDatabaseIsFilledOnceAndContinuesTheSchedule() throws Exception {
+        process().poll();
+
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        SqlSession restored = target.session();
+        run(restored, "INSERT INTO T VALUES 2");
+        assertTrue(StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        check(restored, "SELECT SUM(ID) FROM T", "3");
+        check(restored, STATE, "DONE");
+    }
+
+    @Test
+    void processThatPausesDuringItsRestoreAcceptsThatOfAnother() throws Exception {
+        process().poll();
+        AtomicLong commits = new AtomicLong();
+        target.cluster.beforeEachCommit(() -> {
+            // The lease, the record of the restore, and then the keys.
+            if (commits.incrementAndGet() == 3) {
+                FirstRestore second = new FirstRestore(
+                        backups.toString(), false, newDatabase(), () -> nowNs.addAndGet(JobRegistry.LEASE_NS));
+                assertDoesNotThrow(() -> {
+                    assertTrue(second.run());
+                    run(target.session(), "INSERT INTO T VALUES 2");
+                });
+            }
+        });
+        assertTrue(new FirstRestore(backups.toString(), false, newDatabase(), () -> 0).run());
+        check(target.session(), "SELECT SUM(ID) FROM T", "3");
+    }
+
+    @Test
+    void damagedBackupCreatesNoEmptyDatabase() throws Exception {
+        process().poll();
+        Files.write(Path.of(StoredBackups.list(backups.toString()).get(0)), new byte[] {1});
+        SQLException e = assertThrows(
+                SQLException.class, () -> StoredBackups.restoreIfMissing(backups.toString(), false, newDatabase()));
+        assertTrue(e.getMessage().contains("is no backup"), e.getMessage());
+    }
+
+    @Test
+    void copyHasNoSchedule() throws Exception {
+        process().poll();
+        List<String> notes = new ArrayList<>();
+        BackupListener listener = new BackupListener() {
+            @Override
+            public void progress(String phase, long doneKeys, long totalKeys, long doneBytes) {}
+
+            @Override
+            public void note(String message) {
+                notes.add(message);
+            }
+        };
+        StoredBackups.verify(backups.toString(), null, listener).restore(newDatabase(), 1, listener);
+        check(target.session(), STATE, "");
+        assertTrue(notes.get(0).contains("has no schedule"), notes.toString());
+    }
+}

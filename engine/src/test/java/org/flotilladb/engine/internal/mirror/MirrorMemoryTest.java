@@ -1,0 +1,93 @@
+package org.flotilladb.engine.internal.mirror;
+
+import static org.flotilladb.engine.internal.SqlFixture.check;
+import static org.flotilladb.engine.internal.SqlFixture.fails;
+import static org.flotilladb.engine.internal.SqlFixture.run;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.lang.ref.WeakReference;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.flotilladb.engine.SqlDatabase;
+import org.flotilladb.engine.SqlSession;
+import org.flotilladb.engine.internal.SqlFixture;
+import org.flotilladb.engine.internal.session.FlotillaSession;
+import org.h2.engine.Database;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The garbage collector frees the H2 database of a mirror that was closed or has no sessions. */
+class MirrorMemoryTest {
+    private static final int MAX_COLLECTIONS = 10;
+    /** More than the number of older mirrors whose results a session keeps readable. */
+    private static final int CHANGES = 6;
+
+    private final SqlFixture fixture = new SqlFixture();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    @Test
+    void closingDatabaseFreesItsMirror() throws SQLException {
+        assertCollected(List.of(openAndClose(), openAndClose()));
+    }
+
+    private static WeakReference<Database> h2Database(SqlSession session) {
+        return new WeakReference<>(((FlotillaSession) session).h2Session().getDatabase());
+    }
+
+    private static void assertCollected(List<WeakReference<Database>> databases) {
+        for (int i = 0; i < MAX_COLLECTIONS && reachable(databases) > 0; i++) {
+            System.gc();
+        }
+        assertEquals(0, reachable(databases), "H2 databases that are still reachable, of " + databases.size());
+    }
+
+    private static long reachable(List<WeakReference<Database>> databases) {
+        return databases.stream().filter(each -> each.get() != null).count();
+    }
+
+    private WeakReference<Database> openAndClose() throws SQLException {
+        SqlDatabase database = fixture.process();
+        SqlSession session = database.connect(SqlFixture.USER, "secret".toCharArray(), Map.of());
+        run(session, "CREATE TABLE IF NOT EXISTS T(ID INT PRIMARY KEY)");
+        WeakReference<Database> used = h2Database(session);
+        session.close();
+        database.close();
+        return used;
+    }
+
+    @Test
+    void failedDdlFreesRetiredMirrors() throws SQLException {
+        SqlSession session = fixture.session();
+        run(session, "CREATE TABLE T(ID INT PRIMARY KEY, V VARCHAR)", "INSERT INTO T VALUES (1, 'x')");
+        List<WeakReference<Database>> retired = new ArrayList<>();
+        for (int i = 0; i < CHANGES; i++) {
+            retired.add(h2Database(session));
+            assertEquals(
+                    "22018",
+                    fails(session, "ALTER TABLE T ALTER COLUMN V SET DATA TYPE INT")
+                            .getSQLState());
+            check(session, "SELECT COUNT(*) FROM T", "1");
+        }
+        assertCollected(retired.subList(0, 2));
+    }
+
+    @Test
+    void shutdownOfH2FreesMirrorAfterItsSessionsHaveMoved() throws SQLException {
+        SqlDatabase process = fixture.process();
+        SqlSession here = fixture.session(process);
+        SqlSession idle = fixture.session(process);
+        run(here, "CREATE TABLE T(ID INT PRIMARY KEY)");
+        check(idle, "SELECT COUNT(*) FROM T", "0");
+        WeakReference<Database> shutDown = h2Database(here);
+        fails(here, "EXECUTE IMMEDIATE 'SHUT' || 'DOWN'");
+        check(here, "SELECT COUNT(*) FROM T", "0");
+        check(idle, "SELECT COUNT(*) FROM T", "0");
+        assertCollected(List.of(shutDown));
+    }
+}
