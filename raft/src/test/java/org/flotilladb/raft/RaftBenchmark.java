@@ -22,7 +22,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 
 /**
  * Measures the cost of the library without network and disk: proposals of 100 bytes to a group of three peers in one
- * thread, and a tick of a Store with many hibernated groups. {@code .ci/raft-figures} runs {@link #main}. It reports
+ * thread, and a tick of a Store with many hibernated groups. {@code .ci/figures raft} runs {@link #main}. It reports
  * the score, the allocated bytes (gc.alloc.rate.norm) and the processor time (cpu) per operation. These include all
  * three peers and the proposal itself. Half of the bytes are the cost of one entry for one follower.
  */
