@@ -14,6 +14,7 @@
   <properties>
     <test.forks>1</test.forks>
     <module.name>org.flotilladb.driver</module.name>
+    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.ow2.asm:asm,org.slf4j:slf4j-api</permitted.dependencies>
   </properties>
 
   <dependencies>
@@ -39,5 +40,7 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
+
+  <build><plugins><plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId></plugin></plugins></build>
 
 </project>

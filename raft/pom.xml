@@ -14,6 +14,7 @@
   <properties>
     <test.forks>1</test.forks>
     <module.name>org.flotilladb.raft</module.name>
+    <permitted.dependencies>org.flotilladb:flotilla-raft</permitted.dependencies>
   </properties>
 
   <dependencies>
@@ -21,5 +22,7 @@
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.flotilladb</groupId><artifactId>flotilla-base</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
+
+  <build><plugins><plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId></plugin></plugins></build>
 
 </project>

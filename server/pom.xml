@@ -17,6 +17,7 @@
     <test.mode>concurrent</test.mode>
     <test.threads>3</test.threads>
     <module.name>org.flotilladb.server</module.name>
+    <permitted.dependencies>org.flotilladb,com.h2database:h2,com.google.protobuf:protobuf-java,io.netty,org.ow2.asm:asm,org.slf4j:slf4j-api,org.rocksdb:rocksdbjni</permitted.dependencies>
   </properties>
 
   <dependencies>
@@ -35,6 +36,7 @@
 
   <build>
     <plugins>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId></plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
         <executions><execution><id>large-methods</id><phase>process-classes</phase><goals><goal>exec</goal></goals></execution></executions>

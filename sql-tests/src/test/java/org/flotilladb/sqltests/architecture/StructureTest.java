@@ -91,6 +91,25 @@ class StructureTest {
         assertEquals(tags, run);
     }
 
+    @Test
+    void onlyTheParentPomHasVersions() throws IOException {
+        for (String module : namesOfModules()) {
+            String pom = Files.readString(root().resolve(module).resolve("pom.xml"));
+            assertTrue(
+                    !pom.substring(pom.indexOf("</parent>")).contains("<version>"),
+                    module + "/pom.xml has a version of its own");
+        }
+    }
+
+    /** Without those that only name other artifacts. */
+    private static List<String> namesOfModules() throws IOException {
+        return Pattern.compile("<module>((?!packaging/(?:bom|relocations)).+)</module>")
+                .matcher(Files.readString(root().resolve("pom.xml")))
+                .results()
+                .map(module -> module.group(1))
+                .toList();
+    }
+
     private static Set<String> namesIn(String file, String lists) throws IOException {
         return Pattern.compile(lists)
                 .matcher(Files.readString(root().resolve(file)))
@@ -99,12 +118,12 @@ class StructureTest {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static Path root() {
+    static Path root() {
         return Path.of(System.getProperty("flotilla.root"));
     }
 
     /** The hand-written source files of all modules. */
-    private static List<Path> sources(String kind) throws IOException {
+    static List<Path> sources(String kind) throws IOException {
         List<Path> files = new ArrayList<>();
         try (Stream<Path> modules = Stream.concat(Files.list(root()), Files.list(root().resolve("integrations")))) {
             for (Path module : modules.toList()) {
@@ -120,7 +139,7 @@ class StructureTest {
         return files;
     }
 
-    private static String packageOf(Path folder) {
+    static String packageOf(Path folder) {
         String path = folder.toString();
         return path.substring(path.indexOf("java/") + "java/".length()).replace('/', '.');
     }
