@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 import org.flotilladb.driver.cluster.BlockingCalls;
 import org.flotilladb.engine.factory.DatabaseUsers;
 import org.flotilladb.engine.keyspace.CommitGate;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.region.client.CommitMarkers;
 import org.flotilladb.region.client.CommitMarkers.CommitMarker;
 import org.flotilladb.region.client.CommitMarkers.MarkerTicket;
@@ -74,7 +74,7 @@ public final class MarkerGate implements CommitGate {
     }
 
     @Override
-    public void begins(KeyTransaction transaction) {
+    public void begins(StatementTransaction transaction) {
         last = ((RegionKeyTransaction) transaction).transaction();
         if (mayUseTicket && ticket != null) {
             markers.begin(last, ticket);
@@ -88,12 +88,12 @@ public final class MarkerGate implements CommitGate {
     }
 
     @Override
-    public void joinApplication(KeyTransaction transaction) {
+    public void joinApplication(StatementTransaction transaction) {
         guards.join(((RegionKeyTransaction) transaction).transaction());
     }
 
     @Override
-    public void beforeCommit(KeyTransaction ending) {
+    public void beforeCommit(StatementTransaction ending) {
         Transaction transaction = ((RegionKeyTransaction) ending).transaction();
         CommitMarker own = markers.of(transaction);
         if (own == null) {

@@ -7,7 +7,7 @@ import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /** The keys of one past timestamp, in the cluster of the present. Safe for use by many threads. */
@@ -34,7 +34,7 @@ final class PastKeySpace implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         RegionKeyTransaction reader =
                 new RegionKeyTransaction(present.client().readAt(timestamp), mode, readOnly, null);
         reader.replaceErrors(errors);

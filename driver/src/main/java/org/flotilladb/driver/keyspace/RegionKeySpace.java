@@ -24,8 +24,8 @@ import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpace.KeyRange;
 import org.flotilladb.engine.keyspace.KeySpace.NodeCounter;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.SequenceAllocator;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.proto.AuditRequest;
 import org.flotilladb.proto.Peer;
@@ -130,7 +130,7 @@ public final class RegionKeySpace implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         KeySpaceException stopped = failure();
         if (stopped != null) {
             throw stopped;

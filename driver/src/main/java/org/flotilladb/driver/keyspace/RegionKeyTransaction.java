@@ -19,9 +19,9 @@ import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.ResultCursor;
 import org.flotilladb.engine.keyspace.Staleness;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.StatementWaits.RequestKind;
 import org.flotilladb.engine.keyspace.TransactionMode;
@@ -38,7 +38,7 @@ import org.flotilladb.region.runtime.StaleReads;
  * Implements a transaction of the SQL engine. Each method blocks until the transaction client has the result. Used by
  * one thread.
  */
-final class RegionKeyTransaction implements KeyTransaction {
+final class RegionKeyTransaction implements StatementTransaction {
     private static final int FIRST_PREFETCHED_KEYS = 64;
     private static final long MAX_PREFETCHED_BYTES = 4 << 20;
     private static final long PROGRESS_MS = 200;

@@ -7,13 +7,13 @@ package org.flotilladb.engine.keyspace;
 public interface CommitGate {
 
     /** Called for each transaction of the user, before it takes a timestamp. */
-    void begins(KeyTransaction transaction);
+    void begins(StatementTransaction transaction);
 
-    /** Replaces {@link KeyTransaction#joinApplication}. Called for the transactions of DDL statements, too. */
-    void joinApplication(KeyTransaction transaction);
+    /** Replaces {@link StatementTransaction#joinApplication}. Called for the transactions of DDL statements, too. */
+    void joinApplication(StatementTransaction transaction);
 
     /** A single INSERT, UPDATE, DELETE or MERGE in autocommit mode has returned its result by now. */
-    void beforeCommit(KeyTransaction transaction);
+    void beforeCommit(StatementTransaction transaction);
 
     /** Called before a statement that may have effects outside one transaction, such as DDL or a script. */
     void beforeOtherEffects();

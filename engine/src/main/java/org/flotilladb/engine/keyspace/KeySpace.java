@@ -13,7 +13,7 @@ import org.flotilladb.base.TemporarySpace;
 public interface KeySpace extends AutoCloseable {
 
     /** Starts a transaction. Cheap: the timestamp is requested at the first use. */
-    KeyTransaction begin(TransactionMode mode);
+    StatementTransaction begin(TransactionMode mode);
 
     /**
      * A number that grows when the catalog may have changed. It is the newest value that this process knows, and every
@@ -25,7 +25,7 @@ public interface KeySpace extends AutoCloseable {
      */
     long catalogEpoch(boolean fresh);
 
-    /** Whether replicas in this process may serve {@link KeyTransaction#readNewest}. */
+    /** Whether replicas in this process may serve {@link StatementTransaction#readNewest}. */
     default boolean servesNewest() {
         return false;
     }

@@ -4,7 +4,7 @@ package org.flotilladb.engine.keyspace;
 public interface TransactionObserver {
     long sessionId();
 
-    void begins(KeyTransaction transaction);
+    void begins(StatementTransaction transaction);
 
     void wroteRows(long count);
 
@@ -12,5 +12,5 @@ public interface TransactionObserver {
     void droppedUser(String name);
 
     /** Called after the commit or rollback. */
-    void ended(KeyTransaction transaction);
+    void ended(StatementTransaction transaction);
 }

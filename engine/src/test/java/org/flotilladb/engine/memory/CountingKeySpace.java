@@ -6,7 +6,8 @@ import java.util.TreeMap;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.PlainTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /**
@@ -76,7 +77,7 @@ public final class CountingKeySpace implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         return new Counting(counted.begin(mode), mode.isolation() == TransactionMode.Isolation.READ_COMMITTED);
     }
 
@@ -123,17 +124,17 @@ public final class CountingKeySpace implements KeySpace {
         counted.close();
     }
 
-    private final class Counting implements KeyTransaction {
-        private final KeyTransaction transaction;
+    private final class Counting extends PlainTransaction {
+        private final StatementTransaction transaction;
         private final boolean readCommitted;
         private boolean hasTimestamp;
 
-        Counting(KeyTransaction transaction, boolean readCommitted) {
+        Counting(StatementTransaction transaction, boolean readCommitted) {
             this.transaction = transaction;
             this.readCommitted = readCommitted;
         }
 
-        private KeyTransaction timed() {
+        private StatementTransaction timed() {
             if (!hasTimestamp) {
                 count("timestamp");
                 hasTimestamp = true;

@@ -8,7 +8,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /** The access of one process to a {@link MemoryCluster}. It learns the catalog epoch only together with timestamps. */
@@ -51,7 +51,7 @@ public final class MemoryKeySpace implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         if (closed) {
             throw new KeySpaceException(FailureKind.CLOSED, "the key space is closed");
         }

@@ -12,12 +12,12 @@ import java.util.TreeSet;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.PlainTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.memory.MemoryCluster.Version;
 
 /** A transaction of a {@link MemoryKeySpace}. Throws when it is used after its end. */
-final class MemoryTransaction implements KeyTransaction {
+final class MemoryTransaction extends PlainTransaction {
 
     /**
      * A buffered write. A null value deletes the key. The commit fails if the key has a version newer than {@code

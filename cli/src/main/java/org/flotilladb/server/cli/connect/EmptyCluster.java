@@ -10,7 +10,7 @@ import org.flotilladb.engine.SqlSession;
 import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeySpace;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.server.node.EmbeddedNodes;
 
@@ -40,7 +40,7 @@ final class EmptyCluster implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         return memory.begin(mode);
     }
 

@@ -12,7 +12,7 @@ import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.InstanceReport.StatementLine;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.InstanceChannel;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.jspecify.annotations.Nullable;
 
 /** The sessions and statements of one instance. It answers the questions of the other instances, and asks them. Thread-safe. */
@@ -74,7 +74,7 @@ public final class DatabaseActivity implements AutoCloseable {
         sessions.remove(session.sessionId());
     }
 
-    void committed(KeyTransaction transaction, SessionLine session) {
+    void committed(StatementTransaction transaction, SessionLine session) {
         commits.add(transaction.startTs(), transaction.commitTs(), session);
     }
 

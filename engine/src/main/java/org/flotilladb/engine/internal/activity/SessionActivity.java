@@ -15,7 +15,7 @@ import org.flotilladb.engine.internal.activity.InstanceReport.SessionLine;
 import org.flotilladb.engine.internal.activity.StatementUsage.UsageKey;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.StatementWaits;
 import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.api.ErrorCode;
@@ -51,7 +51,7 @@ public final class SessionActivity implements TransactionObserver {
     private long beganNs;
     private boolean inTransaction;
     private long transactionBeganNs;
-    private @Nullable KeyTransaction transaction;
+    private @Nullable StatementTransaction transaction;
 
     private long rows;
     private int retries;
@@ -217,7 +217,7 @@ public final class SessionActivity implements TransactionObserver {
     }
 
     @Override
-    public void begins(KeyTransaction begun) {
+    public void begins(StatementTransaction begun) {
         if (isAbandoned) {
             throw new KeySpaceException(FailureKind.CANCELLED, "The statement was cancelled.");
         }
@@ -232,7 +232,7 @@ public final class SessionActivity implements TransactionObserver {
     }
 
     @Override
-    public void ended(KeyTransaction ended) {
+    public void ended(StatementTransaction ended) {
         if (ended.commitTs() != 0) {
             SqlEvent.COMMIT.count();
             database.committed(ended, identity);
@@ -254,7 +254,7 @@ public final class SessionActivity implements TransactionObserver {
     /** The session keeps the ended transaction, so that its statement cannot commit the rest of its writes. */
     public void abandon() {
         isAbandoned = true;
-        KeyTransaction open = transaction;
+        StatementTransaction open = transaction;
         if (open != null) {
             open.rollback();
         }
@@ -265,12 +265,12 @@ public final class SessionActivity implements TransactionObserver {
     }
 
     long startTs() {
-        KeyTransaction open = transaction;
+        StatementTransaction open = transaction;
         return open == null ? 0 : open.startTs();
     }
 
     SessionLine line(boolean withLocks, int maxLocks) {
-        KeyTransaction open = transaction;
+        StatementTransaction open = transaction;
         List<byte[]> locks = withLocks && open != null ? open.lockedKeys() : List.of();
         StatementUsage last = statement;
         long statementMs = isRunning ? sinceMs(beganNs) : -1;

@@ -9,7 +9,7 @@ import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /**
@@ -21,7 +21,7 @@ public final class CatalogEdit implements AutoCloseable {
     private static final long FENCE_TIMEOUT_MS = 10_000;
 
     private final FlotillaDatabase database;
-    private final KeyTransaction transaction;
+    private final StatementTransaction transaction;
     private final SchemaChange change;
     private final long lockTimeoutMs;
     private boolean isCommitted;
@@ -42,7 +42,7 @@ public final class CatalogEdit implements AutoCloseable {
         transaction.beginStatement();
     }
 
-    public KeyTransaction transaction() {
+    public StatementTransaction transaction() {
         return transaction;
     }
 

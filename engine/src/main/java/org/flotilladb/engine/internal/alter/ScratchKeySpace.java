@@ -9,6 +9,7 @@ import org.flotilladb.engine.keyspace.ClusterAdmin;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /**
@@ -59,7 +60,7 @@ final class ScratchKeySpace implements KeySpace {
     }
 
     @Override
-    public KeyTransaction begin(TransactionMode mode) {
+    public StatementTransaction begin(TransactionMode mode) {
         return new ScratchTransaction(this, () -> real.begin(mode));
     }
 

@@ -12,12 +12,13 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.PlainTransaction;
 
 /**
  * A transaction of a {@link ScratchKeySpace}. One thread runs all such transactions, so they need no locks and no
  * snapshots.
  */
-final class ScratchTransaction implements KeyTransaction {
+final class ScratchTransaction extends PlainTransaction {
 
     /** @param value null for a deletion */
     @SuppressWarnings("ArrayRecordComponent")

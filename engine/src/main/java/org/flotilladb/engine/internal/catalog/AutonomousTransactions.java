@@ -5,6 +5,7 @@ import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 
 /**
@@ -95,7 +96,7 @@ public final class AutonomousTransactions {
     }
 
     /** Begins a transaction that can read the newest versions. The caller rolls it back. */
-    public KeyTransaction newestReader() {
+    public StatementTransaction newestReader() {
         return keySpace.begin(new TransactionMode(TransactionMode.Isolation.READ_COMMITTED, false, LOCK_TIMEOUT_MS));
     }
 

@@ -10,6 +10,7 @@ import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredNumber;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 
 /**
  * The version of the catalog that a mirror shows, and whether it is still the newest one. Most checks cost no request:
@@ -184,7 +185,7 @@ public final class MirrorVersion {
     }
 
     /** Starts reading the newest catalog rows in a transaction. Returns false if no replica can serve them now. */
-    public boolean readNewest(KeyTransaction reader) {
+    public boolean readNewest(StatementTransaction reader) {
         reader.beginStatement();
         return reader.readNewest(key(), false) || reader.readNewestRemotely(key());
     }

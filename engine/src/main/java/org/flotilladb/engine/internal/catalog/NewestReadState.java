@@ -4,7 +4,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 
 /**
  * How the current statement of a session reads the newest versions, without a timestamp. The first table that the
@@ -28,7 +28,7 @@ public final class NewestReadState {
     /** Whether the statement has read the newest versions. */
     private boolean hasRead;
     /** The transaction if another process has served the reads. Null otherwise. */
-    private KeyTransaction remoteReader;
+    private StatementTransaction remoteReader;
 
     public NewestReadState(MirrorVersion catalogVersion) {
         this.catalogVersion = catalogVersion;
@@ -66,7 +66,7 @@ public final class NewestReadState {
     }
 
     /** Ends the statement. Returns whether it has read the newest versions. */
-    public boolean end(KeyTransaction transaction) {
+    public boolean end(StatementTransaction transaction) {
         readMode = ReadMode.TIMESTAMP;
         awaitsTable = false;
         if (hasRead && transaction != null) {
@@ -90,7 +90,7 @@ public final class NewestReadState {
     }
 
     /** Fixes the state of the statement's reads. Then checks that the mirror fits this state. */
-    public void read(KeyTransaction transaction, long table, byte[] prefix) {
+    public void read(StatementTransaction transaction, long table, byte[] prefix) {
         awaitsTable = false;
         boolean steady = readMode == ReadMode.SNAPSHOT;
         if (table != 0 && transaction.readNewestRemotely(catalogVersion.key())) {

@@ -3,7 +3,7 @@ package org.flotilladb.engine.internal.h2;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import org.flotilladb.base.RemoteReadReason;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.table.Table;
 
 /**
@@ -34,7 +34,7 @@ public final class ReadExplanations {
     }
 
     /** Called when the statement reads a table. */
-    public static void note(Table table, byte[] prefix, KeyTransaction transaction) {
+    public static void note(Table table, byte[] prefix, StatementTransaction transaction) {
         Notes notes = NOTES.get();
         if (notes != null) {
             String read = transaction.describeReads(prefix);

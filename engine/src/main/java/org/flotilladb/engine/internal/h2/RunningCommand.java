@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.command.Command;
 import org.h2.command.Prepared;
 import org.h2.command.ddl.CreateTable;
@@ -113,7 +113,7 @@ public final class RunningCommand {
      * @param mark the position in the write buffer of the transaction when the change began
      * @param rows what the table keeps for the change, or null
      */
-    private record ReadScope(ReadScope outer, Table table, KeyTransaction transaction, long mark, Object rows) {}
+    private record ReadScope(ReadScope outer, Table table, StatementTransaction transaction, long mark, Object rows) {}
 
     private static final ReadScope ROW_CHECKS = new ReadScope(null, null, null, -1, null);
 
@@ -312,7 +312,7 @@ public final class RunningCommand {
      *
      * @param rows for {@link #rowsOfChange}
      */
-    public void changeBegins(Table table, KeyTransaction transaction, Object rows) {
+    public void changeBegins(Table table, StatementTransaction transaction, Object rows) {
         scope = new ReadScope(scope, table, transaction, transaction.mark(), rows);
         if (statement instanceof CreateTable) {
             // H2 has planned its query only after the start.
@@ -403,7 +403,7 @@ public final class RunningCommand {
     }
 
     /** Returns the position in the write buffer up to which a read of the table sees writes, or -1 for all. */
-    public long readsUpTo(Table table, KeyTransaction transaction) {
+    public long readsUpTo(Table table, StatementTransaction transaction) {
         boolean hides = scope != null
                 && scope.transaction == transaction
                 && transaction.mark() > scope.mark

@@ -15,8 +15,8 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.pushdown.ProgramResult.ResultRow;
 import org.flotilladb.engine.internal.pushdown.QueryCompiler.GroupedQuery;
 import org.flotilladb.engine.keyspace.KeyCursor;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.ResultCursor;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.result.SearchRow;
@@ -37,14 +37,14 @@ public final class ScanPushdown {
 
     private final SessionLocal session;
     private final Table table;
-    private final KeyTransaction transaction;
+    private final StatementTransaction transaction;
     private final byte[] start;
     private final byte[] end;
     private final long mark;
 
-    /** @param mark as in {@link KeyTransaction#scan(byte[], byte[], boolean, int, long)} */
+    /** @param mark as in {@link StatementTransaction#scan(byte[], byte[], boolean, int, long)} */
     public ScanPushdown(
-            SessionLocal session, Table table, KeyTransaction transaction, byte[] start, byte[] end, long mark) {
+            SessionLocal session, Table table, StatementTransaction transaction, byte[] start, byte[] end, long mark) {
         this.session = session;
         this.table = table;
         this.transaction = transaction;

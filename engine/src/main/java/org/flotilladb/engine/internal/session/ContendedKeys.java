@@ -11,7 +11,7 @@ import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 
 /**
@@ -45,7 +45,7 @@ final class ContendedKeys {
         return conflicts;
     }
 
-    void add(KeyTransaction.Footprint failed) {
+    void add(StatementTransaction.Footprint failed) {
         conflicts++;
         List<byte[]> added = failed.written().stream()
                 .filter(key -> isOfTable(key) && !keys.contains(key))
@@ -69,7 +69,7 @@ final class ContendedKeys {
     }
 
     /** @param transaction under READ COMMITTED */
-    void lock(KeyTransaction transaction, SessionLocal session) {
+    void lock(StatementTransaction transaction, SessionLocal session) {
         Shortcut.LOCKS_FIRST.count();
         List<byte[]> all = withReadKeys(transaction);
         try {
@@ -85,7 +85,7 @@ final class ContendedKeys {
         }
     }
 
-    private List<byte[]> withReadKeys(KeyTransaction transaction) {
+    private List<byte[]> withReadKeys(StatementTransaction transaction) {
         TreeSet<byte[]> all = new TreeSet<>(keys);
         for (Map.Entry<byte[], byte[]> range : read) {
             if (isOfTable(range.getKey()) && isOfTable(range.getValue())) {
@@ -99,7 +99,7 @@ final class ContendedKeys {
     }
 
     /** A group waits for no lock, so it is halved until a contended key is alone. */
-    private static void lock(KeyTransaction transaction, List<byte[]> group) {
+    private static void lock(StatementTransaction transaction, List<byte[]> group) {
         if (group.size() == 1) {
             transaction.lock(group.get(0));
             return;

@@ -14,7 +14,7 @@ import org.flotilladb.engine.internal.mirror.FlotillaDatabase;
 import org.flotilladb.engine.internal.statement.DdlKind;
 import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
 
@@ -117,7 +117,7 @@ final class DdlRoute {
             return define();
         }
         statement.writerWait().await();
-        KeyTransaction lock = kind == DdlKind.SCRIPT ? null : lockCatalog();
+        StatementTransaction lock = kind == DdlKind.SCRIPT ? null : lockCatalog();
         boolean done = false;
         try {
             DdlGate.Pass pass = enterAlone(lock);
@@ -139,7 +139,7 @@ final class DdlRoute {
         return connection.mirror().gate().define(h2.getLockTimeout(), h2::checkCanceled);
     }
 
-    private DdlGate.Pass enterAlone(KeyTransaction lock) throws SQLException {
+    private DdlGate.Pass enterAlone(StatementTransaction lock) throws SQLException {
         DdlGate.Pass pass = statement.needsPrivateMirror()
                 ? null
                 : connection.mirror().gate().tryDefine(DRAIN_MS);
@@ -152,9 +152,9 @@ final class DdlRoute {
     }
 
     /** Locks the catalog, and moves the session to a mirror of its newest version. */
-    private KeyTransaction lockCatalog() throws SQLException {
+    private StatementTransaction lockCatalog() throws SQLException {
         SessionLocal h2 = connection.session();
-        KeyTransaction lock = database.keySpace().begin(TransactionModes.ofDdl(h2));
+        StatementTransaction lock = database.keySpace().begin(TransactionModes.ofDdl(h2));
         boolean done = false;
         try {
             long timeoutMs = Math.max(h2.getLockTimeout(), MIN_LOCK_TIMEOUT_MS);

@@ -13,7 +13,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.Causes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -184,7 +184,7 @@ final class NewestReadExecutor {
         if (!mirror.keySpace().servesNewest() || mirror.retired()) {
             return false;
         }
-        KeyTransaction reader = mirror.transactions().newestReader();
+        StatementTransaction reader = mirror.transactions().newestReader();
         try {
             return mirror.catalogVersion().readNewest(reader)
                     && mirror.catalogVersion().isNewest(reader);

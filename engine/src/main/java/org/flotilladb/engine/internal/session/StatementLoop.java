@@ -21,7 +21,7 @@ import org.flotilladb.engine.internal.statement.StatementDescription.Trait;
 import org.flotilladb.engine.internal.table.SessionState;
 import org.flotilladb.engine.keyspace.ConflictBackoff;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -163,7 +163,7 @@ final class StatementLoop<T> {
         private DdlGate.Pass pass;
 
         /** Null unless the attempt may be repeated with locks. */
-        private KeyTransaction keys;
+        private StatementTransaction keys;
 
         /** Null if the attempt takes none. */
         private WriteShortcuts shortcuts;
@@ -501,7 +501,7 @@ final class StatementLoop<T> {
                 && !h2().getAutoCommit();
     }
 
-    private void noteConflict(KeyTransaction.Footprint failed) {
+    private void noteConflict(StatementTransaction.Footprint failed) {
         if (failed != null) {
             contended = contended != null ? contended : new ContendedKeys(database.id());
             contended.add(failed);

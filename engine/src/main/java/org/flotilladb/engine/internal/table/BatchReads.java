@@ -6,7 +6,7 @@ import java.util.List;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.keyspace.KeyBytes;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 
 /**
  * Reads the rows of a batch of UPDATE or DELETE statements together. The items first run once without finding a row, and the
@@ -17,7 +17,7 @@ public final class BatchReads {
 
     private final List<byte[]> rowKeys = new ArrayList<>();
     private final List<byte[]> entryKeys = new ArrayList<>();
-    private KeyTransaction transaction;
+    private StatementTransaction transaction;
     private byte[] rowsPrefix;
     private boolean collects;
     private boolean isOn;
@@ -66,16 +66,16 @@ public final class BatchReads {
         return collects;
     }
 
-    void addRow(KeyTransaction reader, byte[] key) {
+    void addRow(StatementTransaction reader, byte[] key) {
         add(reader, rowKeys, key);
     }
 
-    void addEntry(KeyTransaction reader, byte[] key, byte[] prefixOfRows) {
+    void addEntry(StatementTransaction reader, byte[] key, byte[] prefixOfRows) {
         rowsPrefix = prefixOfRows;
         add(reader, entryKeys, key);
     }
 
-    private void add(KeyTransaction reader, List<byte[]> keys, byte[] key) {
+    private void add(StatementTransaction reader, List<byte[]> keys, byte[] key) {
         transaction = reader;
         if (keys.size() < ShortcutProbe.rows(MAX_KEYS)) {
             keys.add(key);

@@ -23,6 +23,7 @@ import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
@@ -206,7 +207,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
 
     @Override
     public void add(SessionLocal session, Row row) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         byte[] value = entryValue(row);
         if (!unique(row)) {
             byte[] key = RowLimits.checkedKey(this, key(session, row, columns.length, true));
@@ -231,7 +232,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     /** Returns the value of the first entry with a prefix, or null. */
-    private static byte[] first(KeyTransaction transaction, byte[] start) {
+    private static byte[] first(StatementTransaction transaction, byte[] start) {
         KeyCursor cursor = transaction.scan(start, KeyBytes.after(start), false, 1);
         return cursor.next() ? cursor.value() : null;
     }
@@ -248,7 +249,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     @Override
     public void remove(SessionLocal session, Row row) {
         regionTable.state(session).checks().runPostponed(session);
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         byte[] key = entryKey(session, row);
         if (hasDuplicates() && unique(row)) {
             byte[] value = entryValue(row);
@@ -391,7 +392,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     private Row rowInBatch(SessionLocal session, byte[] key, BatchReads batch) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         if (batch.collects()) {
             batch.addEntry(transaction, key, regionTable.rowsPrefix());
             return null;
@@ -409,14 +410,14 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
 
     /** Returns null unless a program can compute the groups from the entries. */
     private Cursor groups(SessionLocal session, byte[] start, byte[] end, TableFilter filter) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         KeyCursor groups = new ScanPushdown(session, table, transaction, start, end, mark).groups(filter, layout());
         return groups == null ? null : new EntryCursor(session, this, groups, mark, Search.ofEntries(false, 0));
     }
 
     private Cursor entries(SessionLocal session, byte[] start, byte[] end, Search search) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         boolean needsRows = search.rowUse() == RowUse.ALWAYS || search.rowUse() == RowUse.MOSTLY;
         KeyCursor cursor = needsRows && !search.reverse() && mark < 0 && pushesDown(session)
@@ -437,7 +438,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
                 ShortcutProbe.rows(search.keyCount() > 0 ? Math.min(search.keyCount(), MAX_MATCHES) : MAX_MATCHES);
         boolean isUnique = columnCount == uniqueColumnColumn;
         try {
-            KeyTransaction transaction = regionTable.transaction(session);
+            StatementTransaction transaction = regionTable.transaction(session);
             long mark = regionTable.readsUpTo(session, transaction);
             List<List<byte[]>> found = isUnique
                     ? entriesAt(transaction, prefixes, mark)
@@ -451,7 +452,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     /** Returns for each key its entry, as the key followed by the value. */
-    private static List<List<byte[]>> entriesAt(KeyTransaction transaction, List<byte[]> keys, long mark) {
+    private static List<List<byte[]>> entriesAt(StatementTransaction transaction, List<byte[]> keys, long mark) {
         List<List<byte[]>> found = new ArrayList<>(keys.size());
         for (byte[] value : transaction.getAll(keys, mark)) {
             found.add(value == null ? List.of() : List.of(keys.get(found.size()), value));
@@ -461,7 +462,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
 
     /** Returns for each prefix its first entries, or null if the Stores cannot search for them together. */
     private List<List<byte[]>> entriesWith(
-            SessionLocal session, KeyTransaction transaction, List<byte[]> prefixes, long mark, int maxRows) {
+            SessionLocal session, StatementTransaction transaction, List<byte[]> prefixes, long mark, int maxRows) {
         TreeMap<byte[], List<byte[]>> found = new TreeMap<>(Arrays::compareUnsigned);
         prefixes.forEach(each -> found.put(each, new ArrayList<>()));
         ScanPushdown range =
@@ -519,7 +520,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     @Override
     public void remove(SessionLocal session) {
         regionTable.fence(session);
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         if (!regionTable.isDropped(session) && KeyRangeRemoval.drop(session, transaction, prefix)) {
             regionTable.indexFactory().indexDropped(transaction, getId());
         }
@@ -531,7 +532,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         deleteAll(session, regionTable.transaction(session), prefix);
     }
 
-    static void deleteAll(SessionLocal session, KeyTransaction transaction, byte[] prefix) {
+    static void deleteAll(SessionLocal session, StatementTransaction transaction, byte[] prefix) {
         KeyCursor cursor = transaction.scan(prefix, KeyBytes.after(prefix), false, 0);
         while (cursor.next()) {
             session.checkCanceled();

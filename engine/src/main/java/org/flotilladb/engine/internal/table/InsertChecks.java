@@ -12,7 +12,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.command.Command;
 import org.h2.engine.SessionLocal;
 import org.h2.message.DbException;
@@ -213,7 +213,7 @@ public final class InsertChecks {
 
     /** Postpones the check whether a key exists. Returns false if the caller must check immediately. */
     boolean postpones(
-            SessionLocal session, Target target, Unique index, Row row, KeyTransaction transaction, byte[] key) {
+            SessionLocal session, Target target, Unique index, Row row, StatementTransaction transaction, byte[] key) {
         if (row != inserted || !postpones(session, target) || locks.hasFoundNewerRow() || transaction.buffers(key)) {
             return false;
         }
@@ -312,7 +312,7 @@ public final class InsertChecks {
     }
 
     private TreeMap<byte[], byte[]> read(SessionLocal session, List<Check> checks) {
-        KeyTransaction transaction = state.transaction(session);
+        StatementTransaction transaction = state.transaction(session);
         TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
         TreeSet<byte[]> newKeys = new TreeSet<>(Arrays::compareUnsigned);
         // A batch that owns its transaction needs no locks: after a conflict it runs again row by row.
@@ -366,7 +366,7 @@ public final class InsertChecks {
     }
 
     /** Returns the value of a key. Makes no request if the current checks have read it. */
-    byte[] get(KeyTransaction transaction, byte[] key) {
+    byte[] get(StatementTransaction transaction, byte[] key) {
         return known != null && known.containsKey(key) && !transaction.buffers(key)
                 ? known.get(key)
                 : transaction.get(key);

@@ -11,7 +11,7 @@ import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.TransactionModes;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
 import org.h2.table.Table;
@@ -64,7 +64,7 @@ public final class KeyLocks {
     /** The keys of the rows that still need their locks. */
     private final List<byte[]> group = new ArrayList<>();
 
-    private KeyTransaction groupTransaction;
+    private StatementTransaction groupTransaction;
 
     /** @param wrote called after a lock, which belongs to the writes that a savepoint undoes */
     KeyLocks(SessionTransaction state, Consumer<SessionLocal> wrote) {
@@ -134,7 +134,8 @@ public final class KeyLocks {
         }
         Shortcut.LOCK_WITH_READ.count();
         state.reliesOnRows(session, table);
-        KeyTransaction.LockedValue found = table.transaction(session).lockIfPresent(table.rowKey(number), rowWaitMs);
+        StatementTransaction.LockedValue found =
+                table.transaction(session).lockIfPresent(table.rowKey(number), rowWaitMs);
         if (found == null) {
             return null;
         }
@@ -147,7 +148,7 @@ public final class KeyLocks {
     }
 
     /** Returns whether a row that H2 is about to write still needs a lock. */
-    boolean needsLock(SessionLocal session, Row row, KeyTransaction tx) {
+    boolean needsLock(SessionLocal session, Row row, StatementTransaction tx) {
         boolean needs = row != lockedRow && locksNextRow(session);
         writesByKey = false;
         if (++writtenRows > 1 && newerRowFound && !locksRows(session) && queues) {
@@ -165,7 +166,7 @@ public final class KeyLocks {
     }
 
     /** Returns false if the caller must lock the row now. */
-    boolean locksLater(KeyTransaction tx, byte[] key) {
+    boolean locksLater(StatementTransaction tx, byte[] key) {
         if (grouping == Grouping.NONE || newerRowFound || (grouping == Grouping.STATEMENT && writtenRows <= 1)) {
             return false;
         }
@@ -240,24 +241,24 @@ public final class KeyLocks {
      * Returns the value of a key before an insert, or null. In a transaction of several statements, it also locks the
      * key, and waits for transactions that insert the same key.
      */
-    byte[] newEntry(KeyTransaction tx, byte[] key) {
+    byte[] newEntry(StatementTransaction tx, byte[] key) {
         if (!state.locksNewKeys() || tx.buffers(key)) {
             return newerRowFound && !tx.skipsLock() ? tx.lock(key) : tx.get(key);
         }
         // Other writers of these rows lock them before their index entries, too.
         lockGroup();
-        KeyTransaction.NewKeys found = tx.lockNew(List.of(key), rowWaitMs);
+        StatementTransaction.NewKeys found = tx.lockNew(List.of(key), rowWaitMs);
         newerRowFound |= found.foundNewer();
         return found.existing().get(key);
     }
 
     /** Returns the value of an index entry that belongs to a locked row, before a write. */
-    byte[] entry(KeyTransaction tx, byte[] key) {
+    byte[] entry(StatementTransaction tx, byte[] key) {
         return newerRowFound ? tx.lock(key) : tx.get(key);
     }
 
     /** Called before a write to an index entry that belongs to a locked row, if its value is not needed. */
-    void overwrite(KeyTransaction tx, byte[] key) {
+    void overwrite(StatementTransaction tx, byte[] key) {
         if (newerRowFound && !tx.skipsLock()) {
             tx.lock(key);
         }

@@ -26,7 +26,7 @@ import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.api.Trigger;
 import org.h2.command.ddl.CreateTableData;
@@ -180,10 +180,10 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     @Override
-    public KeyTransaction transaction(SessionLocal session) {
+    public StatementTransaction transaction(SessionLocal session) {
         try {
             SessionLocal reader = physicalId == 0 ? session : RunningCommand.readerFor(session);
-            KeyTransaction transaction = mirror.state(reader).transaction(reader, this);
+            StatementTransaction transaction = mirror.state(reader).transaction(reader, this);
             ReadExplanations.note(this, prefix, transaction);
             return transaction;
         } catch (KeySpaceException e) {
@@ -192,7 +192,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     }
 
     /** Returns the position in the write buffer up to which the current statement sees writes of this table, or -1 for all. */
-    long readsUpTo(SessionLocal session, KeyTransaction transaction) {
+    long readsUpTo(SessionLocal session, StatementTransaction transaction) {
         RunningCommand running = RunningCommand.of(session);
         long mark = running == null ? -1 : running.readsUpTo(this, transaction);
         return mark < 0 || state(session).definition() != null ? -1 : mark;
@@ -353,7 +353,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         state(session).checks().rowMatches(session, this);
         try {
             byte[] key = rowKey(row.getKey());
-            KeyTransaction transaction = transaction(session);
+            StatementTransaction transaction = transaction(session);
             RunningCommand running = RunningCommand.of(session);
             if (running != null) {
                 running.locksRow(this, row.getKey());
@@ -402,7 +402,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
      * read: the same object if it is unchanged, null if it is deleted.
      */
     private Row asWritten(SessionLocal session, Row row) {
-        KeyTransaction transaction = transaction(session);
+        StatementTransaction transaction = transaction(session);
         byte[] key = readsUpTo(session, transaction) < 0 ? null : rowKey(row.getKey());
         if (key == null || !transaction.buffers(key)) {
             return row;

@@ -15,7 +15,7 @@ import org.flotilladb.engine.internal.pushdown.Search;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.api.ErrorCode;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
@@ -96,7 +96,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             row.setKey(regionTable.nextRowNumber());
             numbered = true;
         }
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         byte[] key = regionTable.rowKey(row.getKey());
         if (numbered) {
             // No other row has this number, so no read is necessary. The commit fails if the key exists nevertheless.
@@ -230,7 +230,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         List<byte[]> rowKeys = new ArrayList<>(keys.size());
         keys.forEach(key -> rowKeys.add(regionTable.rowKey(key[0].getLong())));
         try {
-            KeyTransaction transaction = regionTable.transaction(session);
+            StatementTransaction transaction = regionTable.transaction(session);
             List<Matches> all = new ArrayList<>(keys.size());
             for (byte[] value : transaction.getAll(rowKeys, regionTable.readsUpTo(session, transaction))) {
                 long number = keys.get(all.size())[0].getLong();
@@ -246,7 +246,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     private Cursor findRange(SessionLocal session, Long from, Long to, Search search) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         SessionState state = regionTable.state(session);
         boolean isOneRow = from != null && from.equals(to);
@@ -302,7 +302,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     private ScanPushdown allRows(SessionLocal session) {
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         byte[] start = regionTable.rowsPrefix();
         return new ScanPushdown(session, regionTable, transaction, start, KeyBytes.after(start), mark);
@@ -380,7 +380,7 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             return allRows(session).countRows();
         }
         long count = 0;
-        KeyTransaction transaction = regionTable.transaction(session);
+        StatementTransaction transaction = regionTable.transaction(session);
         long mark = regionTable.readsUpTo(session, transaction);
         byte[] start = regionTable.rowsPrefix();
         KeyCursor cursor = transaction.scan(start, KeyBytes.after(start), false, 0, mark);

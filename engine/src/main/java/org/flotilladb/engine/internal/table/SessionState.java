@@ -15,7 +15,7 @@ import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.txn.SessionTransaction;
 import org.flotilladb.engine.internal.txn.StoredTable;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.table.Table;
 
@@ -157,7 +157,7 @@ public final class SessionState extends SessionTransaction {
     }
 
     @Override
-    protected List<String> catalogCommits(KeyTransaction transaction) {
+    protected List<String> catalogCommits(StatementTransaction transaction) {
         return mirror.catalogCommits(transaction);
     }
 

@@ -1,7 +1,7 @@
 package org.flotilladb.engine.internal.table;
 
 import org.flotilladb.engine.internal.txn.StoredTable;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.engine.SessionLocal;
 import org.h2.result.Row;
 import org.h2.value.TypeInfo;
@@ -15,5 +15,5 @@ public interface TableRows extends StoredTable {
     Row decode(SessionLocal session, long number, byte[] value);
 
     /** Returns the session's transaction, ready for reads of this table. */
-    KeyTransaction transaction(SessionLocal session);
+    StatementTransaction transaction(SessionLocal session);
 }

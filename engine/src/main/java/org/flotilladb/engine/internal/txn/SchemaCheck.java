@@ -8,7 +8,7 @@ import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,14 +49,14 @@ public final class SchemaCheck {
     }
 
     /** Returns whether the mirror is as new as the timestamp of a transaction. */
-    boolean isMirrorCurrent(KeyTransaction transaction) {
+    boolean isMirrorCurrent(StatementTransaction transaction) {
         return catalogVersion.isCurrent(transaction, epochBefore);
     }
 
     /**
      * Finds the tables that the statement cannot read, because the catalog at its timestamp is newer than the mirror.
      */
-    void statementReads(KeyTransaction transaction) {
+    void statementReads(StatementTransaction transaction) {
         changed = catalogVersion.changedTables(transaction, epochBefore);
     }
 
@@ -85,7 +85,7 @@ public final class SchemaCheck {
      * Makes the commit of a serializable transaction fail if the rows of a table are dropped as a range. They get no
      * newer versions.
      */
-    void dependOn(StoredTable table, KeyTransaction transaction) {
+    void dependOn(StoredTable table, StatementTransaction transaction) {
         if (table.physicalId() != 0 && read.add(table)) {
             transaction.dependOn(table.prefix());
         }
@@ -99,7 +99,7 @@ public final class SchemaCheck {
      * Called before the first write to a table. Makes the commit fail if a DDL statement fences the table before. If
      * such a statement is announced, waits for its end and throws, so that the transaction runs again.
      */
-    void checkWrite(StoredTable table, KeyTransaction transaction, long lockTimeoutMs) {
+    void checkWrite(StoredTable table, StatementTransaction transaction, long lockTimeoutMs) {
         transaction.start();
         if (transaction.hasPlanned(table.prefix())) {
             // An earlier statement has passed this check. A DDL statement that is announced now may be waiting for its

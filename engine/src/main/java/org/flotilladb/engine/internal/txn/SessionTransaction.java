@@ -24,8 +24,8 @@ import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.RowCounts;
 import org.flotilladb.engine.keyspace.CommitGate;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
 import org.flotilladb.engine.keyspace.Staleness;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.keyspace.TransactionObserver;
 import org.h2.command.Command;
@@ -108,7 +108,7 @@ public abstract class SessionTransaction {
 
     private Phase phase = Phase.NONE;
     /** Null in the phase NONE. */
-    private @Nullable KeyTransaction keys;
+    private @Nullable StatementTransaction keys;
     /** The transaction of H2 to which {@link #keys} belongs. */
     private @Nullable Transaction h2Transaction;
 
@@ -129,7 +129,7 @@ public abstract class SessionTransaction {
     private Timestamp nextTimestamp = Timestamp.AT_BEGIN;
 
     /** The transaction in which the statement has deferred its timestamp, also after its end. */
-    private @Nullable KeyTransaction deferred;
+    private @Nullable StatementTransaction deferred;
 
     protected SessionTransaction(MirrorVersion catalogVersion, SavepointPositions marks, TableNumbers tableNumbers) {
         this.catalogVersion = catalogVersion;
@@ -154,7 +154,7 @@ public abstract class SessionTransaction {
 
     /** Called before the commit of a change of the catalog. Rolls the transaction back and throws if the new catalog would not load.
      * Returns the names of the users that it drops. */
-    protected abstract List<String> catalogCommits(KeyTransaction transaction);
+    protected abstract List<String> catalogCommits(StatementTransaction transaction);
 
     /** Offers the mirror to the other sessions of this process, after the commit of a DDL statement. */
     protected abstract void publishMirror();
@@ -171,13 +171,13 @@ public abstract class SessionTransaction {
         return phase == Phase.PREPARED || phase == Phase.PREPARED_FOR_DDL;
     }
 
-    private KeyTransaction keys() {
+    private StatementTransaction keys() {
         return Objects.requireNonNull(keys, "no transaction");
     }
 
     /** Returns whether the transaction has writes or locks. */
     public boolean hasWrites() {
-        KeyTransaction open = keys;
+        StatementTransaction open = keys;
         return open != null && inTransaction() && open.hasWrites();
     }
 
@@ -231,7 +231,7 @@ public abstract class SessionTransaction {
     }
 
     /** Lets the locks of FOR UPDATE in the application of this session protect a transaction. */
-    public void joinApplication(KeyTransaction transaction) {
+    public void joinApplication(StatementTransaction transaction) {
         if (gate == null) {
             transaction.joinApplication();
         } else {
@@ -239,14 +239,14 @@ public abstract class SessionTransaction {
         }
     }
 
-    /** See {@link KeyTransaction#secureLocks}. */
+    /** See {@link StatementTransaction#secureLocks}. */
     public void secureLocks() {
         if (inTransaction()) {
             keys().secureLocks();
         }
     }
 
-    private void use(KeyTransaction begun) {
+    private void use(StatementTransaction begun) {
         keys = begun;
         joinApplication(begun);
         if (observer != null) {
@@ -254,7 +254,7 @@ public abstract class SessionTransaction {
         }
     }
 
-    private void reportEnd(KeyTransaction ended) {
+    private void reportEnd(StatementTransaction ended) {
         if (observer != null) {
             observer.ended(ended);
         }
@@ -294,12 +294,12 @@ public abstract class SessionTransaction {
     }
 
     /** Returns the transaction in which the next statement runs, or null if it has none yet. */
-    public @Nullable KeyTransaction upcoming() {
+    public @Nullable StatementTransaction upcoming() {
         return keys;
     }
 
     /** Prepares another transaction for a statement in autocommit mode. It takes its timestamp after it has locked keys. */
-    public void prepareWithLocks(SessionLocal session, Consumer<KeyTransaction> locker) {
+    public void prepareWithLocks(SessionLocal session, Consumer<StatementTransaction> locker) {
         startOver(session);
         dropPrepared();
         TransactionMode mode = TransactionModes.of(session, staleness);
@@ -315,7 +315,7 @@ public abstract class SessionTransaction {
     }
 
     private void beginKeys(TransactionMode mode) {
-        KeyTransaction begun = catalogVersion.keySpace().begin(mode);
+        StatementTransaction begun = catalogVersion.keySpace().begin(mode);
         use(begun);
         phase = Phase.PREPARED;
         if (gate != null) {
@@ -328,7 +328,7 @@ public abstract class SessionTransaction {
         nextTimestamp = when;
     }
 
-    private void start(KeyTransaction tx) {
+    private void start(StatementTransaction tx) {
         Timestamp when = nextTimestamp;
         nextTimestamp = Timestamp.AT_BEGIN;
         if (when != Timestamp.AT_BEGIN) {
@@ -371,7 +371,7 @@ public abstract class SessionTransaction {
     }
 
     /** Sets the transaction of the next DDL statement, which has locked the catalog. */
-    public void prepareDdl(KeyTransaction locked) {
+    public void prepareDdl(StatementTransaction locked) {
         if (inTransaction()) {
             throw new IllegalStateException("a DDL statement begins within a transaction");
         }
@@ -395,8 +395,8 @@ public abstract class SessionTransaction {
     // ---- access -----------------------------------------------------------------------------------------------------
 
     /** Returns the transaction for reads and writes that belong to no table. Begins it if necessary. */
-    public KeyTransaction transaction(SessionLocal session) {
-        KeyTransaction tx = begun(session);
+    public StatementTransaction transaction(SessionLocal session) {
+        StatementTransaction tx = begun(session);
         if (newest.awaitsTable()) {
             throw new KeySpaceException(RemoteReadReason.LOCKING);
         }
@@ -404,8 +404,8 @@ public abstract class SessionTransaction {
     }
 
     /** Returns the transaction for reads and writes of a table. Throws if the definition of the table has changed. */
-    public KeyTransaction transaction(SessionLocal session, StoredTable table) {
-        KeyTransaction tx = begun(session);
+    public StatementTransaction transaction(SessionLocal session, StoredTable table) {
+        StatementTransaction tx = begun(session);
         if (newest.awaitsTable()) {
             schema.newestRead();
             newest.read(tx, table.physicalId(), table.prefix());
@@ -417,7 +417,7 @@ public abstract class SessionTransaction {
         return tx;
     }
 
-    private KeyTransaction begun(SessionLocal session) {
+    private StatementTransaction begun(SessionLocal session) {
         Phase before = phase;
         boolean isFirst = !inTransaction();
         if (isFirst) {
@@ -450,7 +450,7 @@ public abstract class SessionTransaction {
 
     /** Takes a timestamp for the statement, unless it has one, and checks whether the mirror fits it. */
     private void statementReads(boolean isFirst, boolean hasTimestamp) {
-        KeyTransaction tx = keys();
+        StatementTransaction tx = keys();
         if (newest.isAllowed() && catalog == null) {
             tx.beginStatement();
             newest.awaitTable();
@@ -559,7 +559,7 @@ public abstract class SessionTransaction {
 
     /** Undoes the writes that H2 has rolled back. */
     protected void trim() {
-        KeyTransaction tx = keys();
+        StatementTransaction tx = keys();
         if (tx.mark() == 0) {
             return;
         }
@@ -588,7 +588,7 @@ public abstract class SessionTransaction {
     }
 
     private CatalogWrite locked(SessionLocal session) {
-        KeyTransaction tx = transaction(session);
+        StatementTransaction tx = transaction(session);
         if (catalog != null) {
             return catalog;
         }
@@ -701,7 +701,7 @@ public abstract class SessionTransaction {
     }
 
     private void end(SessionLocal session, boolean wantsCommit) {
-        KeyTransaction ending = keys();
+        StatementTransaction ending = keys();
         CatalogWrite write = catalog;
         // A DDL statement that H2 has committed in part and then undone must leave nothing.
         boolean commit = wantsCommit && !(write != null && write.heldMark >= 0 && write.fit == MirrorFit.UNDONE);
@@ -754,7 +754,7 @@ public abstract class SessionTransaction {
         }
     }
 
-    private void passGate(KeyTransaction ending) {
+    private void passGate(StatementTransaction ending) {
         try {
             if (gate != null) {
                 gate.beforeCommit(ending);
@@ -765,7 +765,7 @@ public abstract class SessionTransaction {
         }
     }
 
-    private void commitCatalog(KeyTransaction ending, CatalogWrite write) {
+    private void commitCatalog(StatementTransaction ending, CatalogWrite write) {
         List<String> droppedUsers = catalogCommits(ending);
         write.change.complete(ending);
         commits++;
@@ -782,7 +782,7 @@ public abstract class SessionTransaction {
 
     /** Rolls back the transaction without H2, for example because the mirror is closed. Can be called by any thread. */
     public void abandon() {
-        KeyTransaction open = keys;
+        StatementTransaction open = keys;
         phase = Phase.NONE;
         keys = null;
         if (open != null) {

@@ -20,7 +20,7 @@ import org.flotilladb.engine.internal.SqlFixture;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -66,9 +66,9 @@ public class LoadErrorsTest {
     private static KeySpace failing(KeySpace keySpace, byte[] key, AtomicBoolean fails) {
         return delegate(KeySpace.class, keySpace, (proxy, method, arguments) -> {
             Object result = method.invoke(keySpace, arguments);
-            return !(result instanceof KeyTransaction transaction)
+            return !(result instanceof StatementTransaction transaction)
                     ? result
-                    : delegate(KeyTransaction.class, transaction, (inner, call, given) -> {
+                    : delegate(StatementTransaction.class, transaction, (inner, call, given) -> {
                         if (call.getName().equals("get") && fails.get() && Arrays.equals((byte[]) given[0], key)) {
                             throw new KeySpaceException(FailureKind.UNAVAILABLE, "no answer");
                         }

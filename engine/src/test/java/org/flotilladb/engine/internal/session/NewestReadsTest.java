@@ -23,7 +23,7 @@ import org.flotilladb.engine.factory.SqlDatabases;
 import org.flotilladb.engine.internal.h2.NestedStatementsTest;
 import org.flotilladb.engine.keyspace.KeySpace;
 import org.flotilladb.engine.keyspace.KeySpaceException;
-import org.flotilladb.engine.keyspace.KeyTransaction;
+import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.flotilladb.engine.keyspace.TransactionMode;
 import org.flotilladb.engine.memory.MemoryCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -89,9 +89,9 @@ class NewestReadsTest {
         });
     }
 
-    private KeyTransaction withReplica(KeyTransaction below) {
+    private StatementTransaction withReplica(StatementTransaction below) {
         boolean[] newest = {false};
-        return proxy(KeyTransaction.class, (proxy, method, arguments) -> {
+        return proxy(StatementTransaction.class, (proxy, method, arguments) -> {
             switch (method.getName()) {
                 case "readNewest" -> {
                     newest[0] = hasLease;
