@@ -28,6 +28,7 @@ import org.flotilladb.region.runtime.KvStore.KvBatch;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.runtime.StoreInvariants;
 
 /**
  * One peer of one Raft group. It connects the state machine of the raft library with the log, the data store and the
@@ -315,9 +316,10 @@ public final class RaftGroup {
      * @return whether the batch requires an fsync
      */
     public boolean collect(LogBatch batch, BiConsumer<RaftGroup, Message> send) {
-        assert ready == null : this + " has not finished its last round";
+        StoreInvariants.check(ready == null, this, "has not finished its last round");
         ready = node.ready();
-        assert ready.snapshot() == null || waiting.isEmpty() : this + " installs a snapshot over waiting entries";
+        StoreInvariants.check(
+                ready.snapshot() == null || waiting.isEmpty(), this, "installs a snapshot over waiting entries");
         for (Message message : ready.messagesBeforePersist()) {
             if (message.type() == MessageType.STORAGE_APPEND) {
                 afterSync = message.responses();
@@ -413,8 +415,8 @@ public final class RaftGroup {
         waiting.addAll(ready.committedEntries());
         while (!waiting.isEmpty() && machine.mayApply(waiting.peek())) {
             Entry entry = waiting.poll();
-            assert entry.index() == applied + 1 : this + " applies " + entry.index() + " after " + applied;
-            assert entry.index() <= node.commitIndex() : this + " applies an entry that is not committed";
+            StoreInvariants.check(entry.index() == applied + 1, this, "skips or repeats an entry");
+            StoreInvariants.check(entry.index() <= node.commitIndex(), this, "applies an entry that is not committed");
             appliedNow.add(entry);
             applied = entry.index();
             if (entry.type() == EntryType.NORMAL) {
@@ -458,7 +460,7 @@ public final class RaftGroup {
         Ready done = ready;
         ready = null;
         if (done.snapshot() != null) {
-            assert done.snapshot().index() >= applied : this + " goes back by a snapshot";
+            StoreInvariants.check(done.snapshot().index() >= applied, this, "goes back by a snapshot");
             applied = done.snapshot().index();
             members = done.snapshot().confState();
         }
@@ -585,7 +587,7 @@ public final class RaftGroup {
     public void truncate(long durableIndex, LogBatch batch) {
         long upTo = Math.min(allowedTruncation, durableIndex);
         if (upTo >= storage.firstIndex()) {
-            assert upTo <= applied : this + " truncates entries that it has not applied";
+            StoreInvariants.check(upTo <= applied, this, "truncates entries that it has not applied");
             storage.truncate(upTo, batch);
         }
     }

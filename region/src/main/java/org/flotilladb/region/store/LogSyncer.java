@@ -3,6 +3,7 @@ package org.flotilladb.region.store;
 import org.flotilladb.proto.RegionRequest;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
 import org.flotilladb.region.runtime.StorageException;
+import org.flotilladb.region.runtime.StoreInvariants;
 import org.flotilladb.region.store.common.CommitSettings;
 import org.flotilladb.region.store.common.EventLoop;
 import org.flotilladb.region.store.common.StoreResources;
@@ -129,7 +130,7 @@ final class LogSyncer {
         if (written == synced || isSyncing()) {
             return;
         }
-        assert synced < written && requested <= synced : "an fsync is ahead of the writes";
+        StoreInvariants.check(synced < written && requested <= synced, "an fsync is ahead of the writes");
         long batch = written;
         requested = batch;
         syncTicks = 0;

@@ -9,6 +9,7 @@ import org.flotilladb.raft.RawNode;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.LogStore.LogBatch;
+import org.flotilladb.region.runtime.StoreInvariants;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
 import org.flotilladb.region.store.host.HostedGroups;
@@ -165,7 +166,7 @@ final class RoundProcessor {
         if (syncer.synced() == released) {
             return;
         }
-        assert released < syncer.synced() : "a durable batch has become unsynced";
+        StoreInvariants.check(released < syncer.synced(), "a durable batch has become unsynced");
         released = syncer.synced();
         for (Iterator<RaftGroup> groups = unsynced.values().iterator(); groups.hasNext(); ) {
             RaftGroup group = groups.next();

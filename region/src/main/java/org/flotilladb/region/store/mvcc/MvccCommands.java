@@ -19,6 +19,7 @@ import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvReader.KvCursor;
 import org.flotilladb.region.runtime.KvReader.Pair;
 import org.flotilladb.region.runtime.KvStore;
+import org.flotilladb.region.runtime.StoreInvariants;
 
 /**
  * The commands of transactions. A leader evaluates each command against its newest state, which gives a response and
@@ -304,7 +305,7 @@ public final class MvccCommands {
     /** Writes the committed version directly, for a one-phase commit. */
     public static void onePhase(KvReader reader, Mutation mutation, long startTs, long commitTs, Writes writes) {
         byte[] key = mutation.getKey().toByteArray();
-        assert commitTs > startTs : "a transaction commits before its start";
+        StoreInvariants.check(commitTs > startTs, "a transaction commits before its start");
         byte[] record = switch (mutation.getKind()) {
             case PUT, INSERT -> {
                 byte[] value = mutation.getValue().toByteArray();
@@ -345,7 +346,7 @@ public final class MvccCommands {
                                     : "the transaction has no lock on this key")
                     .build();
         }
-        assert lock.startTs() == startTs : "the lock belongs to another transaction";
+        StoreInvariants.check(lock.startTs() == startTs, "the lock belongs to another transaction");
         if (commitTs < lock.minCommitTs()) {
             return KeyError.newBuilder()
                     .setCommitTsTooLowMin(lock.minCommitTs())

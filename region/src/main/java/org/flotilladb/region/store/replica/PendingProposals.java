@@ -11,6 +11,7 @@ import org.flotilladb.raft.ConfChange;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.ProposalDroppedException;
 import org.flotilladb.region.group.RaftGroup;
+import org.flotilladb.region.runtime.StoreInvariants;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreCounter;
 import org.flotilladb.region.store.common.StoreResources;
@@ -183,8 +184,9 @@ public final class PendingProposals implements CommandLog {
             answer = late -> {};
         }
         RaftGroup group = replica.group();
-        assert group.node().isLeader() : group + " has proposed without leading";
-        assert open.isEmpty() || open.getLast().index < group.node().lastIndex() : "proposals are out of order";
+        StoreInvariants.check(group.node().isLeader(), group, "has proposed without leading");
+        StoreInvariants.check(
+                open.isEmpty() || open.getLast().index < group.node().lastIndex(), "proposals are out of order");
         open.add(new Proposal(group.node().lastIndex(), group.node().term(), entry, startTs, keys, response, answer));
     }
 

@@ -9,6 +9,7 @@ import org.flotilladb.region.group.LeaseClock;
 import org.flotilladb.region.group.RaftGroup;
 import org.flotilladb.region.runtime.KvStore.Family;
 import org.flotilladb.region.runtime.KvStore.KvBatch;
+import org.flotilladb.region.runtime.StoreInvariants;
 import org.flotilladb.region.store.common.RegionData;
 import org.flotilladb.region.store.common.RegionErrors;
 import org.flotilladb.region.store.common.StoreResources;
@@ -101,9 +102,11 @@ final class ReplicaState {
 
     /** Replaces the Region's record, also in the data store. */
     void updateRecord(Region next, KvBatch batch) {
-        assert next.getId() == region.getId() : "the record belongs to another Region";
-        assert next.getEpoch().getRangeVersion() >= region.getEpoch().getRangeVersion() : "the range goes back";
-        assert next.getClosedSafePoint() <= next.getSafePoint() : "a safe point is closed before it is set";
+        StoreInvariants.check(next.getId() == region.getId(), "the record belongs to another Region");
+        StoreInvariants.check(
+                next.getEpoch().getRangeVersion() >= region.getEpoch().getRangeVersion(), "the range goes back");
+        StoreInvariants.check(
+                next.getClosedSafePoint() <= next.getSafePoint(), "a safe point is closed before it is set");
         batch.put(Family.META, RegionData.regionKey(next.getId()), next.toByteArray());
         region = next;
     }

@@ -12,6 +12,7 @@ import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.LockInfo;
 import org.flotilladb.proto.LockOwner;
 import org.flotilladb.proto.MutationKind;
+import org.flotilladb.region.runtime.StoreInvariants;
 
 /**
  * The row locks of a Region in its leader's memory: those of FOR UPDATE and of the rows that an explicit transaction has
@@ -142,12 +143,13 @@ final class MemoryLocks {
 
     /** Locks a key that no other transaction holds. The caller {@link LockHolder#extend extends} the holder. */
     RowLock acquire(byte[] key, byte[] primary, long startTs, LockOwner process, LockGrant grant) {
-        assert holder(key, startTs) == 0 : "two transactions hold one row lock";
-        return locks.computeIfAbsent(key, free -> {
+        RowLock lock = locks.computeIfAbsent(key, free -> {
             LockHolder holder = holders.computeIfAbsent(startTs, start -> new LockHolder(start, primary, process));
             holder.keys.add(key);
             return new RowLock(holder, grant);
         });
+        StoreInvariants.check(lock.holder.startTs == startTs, "two transactions hold one row lock");
+        return lock;
     }
 
     /** Returns whether the transaction held the key. */
@@ -163,7 +165,8 @@ final class MemoryLocks {
         locks.remove(key);
         lock.holder.keys.remove(key);
         lock.holder.copies -= lock.hasCopy ? 1 : 0;
-        assert lock.holder.copies >= 0 && lock.holder.copies <= lock.holder.keys.size() : "a copy has no lock";
+        StoreInvariants.check(
+                lock.holder.copies >= 0 && lock.holder.copies <= lock.holder.keys.size(), "a copy has no lock");
         if (lock.holder.keys.isEmpty()) {
             holders.remove(lock.holder.startTs);
         }
