@@ -154,13 +154,13 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         resources = new StoreResources(settings, clock, leases, logs, data, counters, new WriteGate());
         known = ClusterRecord.read(data);
         long life = random.fork("life").nextLong();
-        cluster = new PlacementConnection(settings, clock, transport, loop, data, this::carryOut, life);
+        cluster =
+                new PlacementConnection(settings, clock, transport, loop, data, this::placement, this::carryOut, life);
         RaftOutbox messages = new RaftOutbox(transport, cluster, (address, batch) -> describe(address, batch, life));
         RoundWork round = new RoundWork(messages, this::touch, resources);
         placement = new PlacementHost(
                 resources, random.fork("placement"), cluster, round, known, this::clusterKnown, loop::submit);
-        cluster.setPlacementHost(placement);
-        health = new ReplicaHealth(settings, clock, background, loop, logs, data, counters);
+        health = new ReplicaHealth(settings, clock, background, loop, logs, data, counters, this::regions, messages);
         LocalReader.Failed unreadable = (peer, rangeVersion, e) ->
                 loop.submit(() -> health.unreadableToClient(peer.region().getId(), rangeVersion, e));
         OutgoingSnapshots outgoing =
@@ -177,7 +177,7 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         LockAuthority lockAuthority = new LockAuthority(
                 cluster::askLeader, cluster::clusterVersion, leases, loop::submit, settings.failPoints());
         regions = new ReplicaRegistry(
-                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round);
+                resources, random, cluster, byKey, outgoing, incoming, health, lockAuthority, round, this::watch);
         groups = new HostedGroups(resources, placement, regions, round, cluster, incoming);
         reader = new LocalReader(resources, regions.readStates(), unreadable);
         newest = new NewestReader(resources, reader, byKey, scheduler, this::wantLease, readSample::record);
@@ -197,8 +197,6 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
         watch = new RegionMaintenance(
                 settings, clock, regions, work, safePoints, counters, cluster, cluster::executeInstructions);
         setBacks = new SetBackDetector(logs, data, cluster, this::groupRecords, life);
-        regions.connect(watch);
-        health.connect(regions, messages);
         space = new SpaceReclaimer(resources, background, loop::submit, safePoints, regions);
         syncer = new LogSyncer(resources, loop, syncTimes);
         rounds = new RoundProcessor(resources, groups, regions, messages, syncer);
@@ -213,6 +211,20 @@ public final class Store implements MessageHandler, LocalNode, AutoCloseable {
                 () -> failures.failed(stop.failure()),
                 () -> LOG.error(
                         "Stopping the Store after a failure: {}", stop.failure().getMessage(), stop.failure())));
+    }
+
+    // Parts that refer to each other receive these methods. They call them only after the start.
+
+    private PlacementHost placement() {
+        return placement;
+    }
+
+    private ReplicaRegistry regions() {
+        return regions;
+    }
+
+    private RegionMaintenance watch() {
+        return watch;
     }
 
     /** Starts the loop. */

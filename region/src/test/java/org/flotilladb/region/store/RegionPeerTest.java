@@ -351,7 +351,15 @@ class RegionPeerTest {
         final WaitForGraph lockWaits =
                 new WaitForGraph((waits, answer) -> reports.add(waits), counters, FailPoints.OFF, 0);
         final ReplicaHealth health = new ReplicaHealth(
-                StoreSettings.of(1, List.of("s101"), SETTINGS, false), clock, null, null, logs, data, counters);
+                StoreSettings.of(1, List.of("s101"), SETTINGS, false),
+                clock,
+                null,
+                null,
+                logs,
+                data,
+                counters,
+                null,
+                null);
         LongConsumer asksForTimestamp;
 
         @Override

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterInfoResponse;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.ClusterVersion;
@@ -62,11 +63,11 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     private final MessageTransport transport;
     private final EventLoop loop;
     private final KvStore data;
+    private final Supplier<LocalPlacement> host;
     private final Consumer<RegionRequest> execute;
     private final long incarnation;
     private final PlacementContacts contacts = new PlacementContacts();
     private final StoreAddresses addresses = new StoreAddresses();
-    private LocalPlacement host;
     private KnownCluster known = KnownCluster.getDefaultInstance();
     private final TimestampLimit timestamps;
     private final LoadMeter meter;
@@ -113,12 +114,14 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             MessageTransport transport,
             EventLoop loop,
             KvStore data,
+            Supplier<LocalPlacement> host,
             Consumer<RegionRequest> execute,
             long incarnation) {
         this.settings = settings;
         this.transport = transport;
         this.loop = loop;
         this.data = data;
+        this.host = host;
         this.execute = execute;
         this.incarnation = incarnation;
         this.timestamps = new TimestampLimit(clock, this::freshTimestamp);
@@ -130,17 +133,12 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         return timestamps;
     }
 
-    /** Must be called before any other method. */
-    public void setPlacementHost(LocalPlacement placement) {
-        host = placement;
-    }
-
     // ---- membership and addresses ----------------------------------------------------------------------------------
 
     /** Sets the cluster and the id of this Store. A higher cluster version that is already known stays. */
     public void setKnown(KnownCluster now) {
         known = now;
-        updateVersion(Math.max(now.getClusterVersion(), host.clusterVersion()));
+        updateVersion(Math.max(now.getClusterVersion(), host.get().clusterVersion()));
         storeId = now.getStoreId();
         ClusterInit init = now.getInit();
         boolean byPosition = settings.nodeId() > 0
@@ -291,7 +289,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
      */
     @Override
     public int clusterVersion() {
-        return Math.max(clusterVersion, host.clusterVersion());
+        return Math.max(clusterVersion, host.get().clusterVersion());
     }
 
     private void updateVersion(int version) {
@@ -328,7 +326,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
     @Override
     public void ask(String address, PlacementRequest request, Consumer<PlacementResponse> answer, Runnable failed) {
         if (address.equals(settings.ownAddress())) {
-            host.handle(request, answer);
+            host.get().handle(request, answer);
         } else {
             send(address, request, answer, failed);
         }
@@ -508,7 +506,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
         clusterSplitBytes = answer.getSplitBytes();
         standing = answer.getDrained() ? Standing.DRAINED : Standing.MEMBER;
         changed(answer.getPlacement(), answer.getStoresVersion(), answer.getStoresList());
-        host.learn(answer.getPlacement(), answer.getPlacementIndex(), answer.getPlacementTerm());
+        host.get().learn(answer.getPlacement(), answer.getPlacementIndex(), answer.getPlacementTerm());
         answer.getInstructionsList().forEach(execute);
     }
 
@@ -565,7 +563,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
 
     /** Callers repeat their requests up to a second later. A new leader is needed sooner. */
     private void askLeader(PlacementRequest request, Consumer<PlacementResponse> answer, int redirectsLeft) {
-        String leader = host.leader();
+        String leader = host.get().leader();
         if (leader == null || leader.equals(unconfirmedLeader)) {
             leader = contacts.whom();
         }
@@ -573,7 +571,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
             return;
         }
         if (leader.isEmpty()) {
-            host.handle(request, answer);
+            host.get().handle(request, answer);
         } else {
             send(
                     leader,
@@ -668,7 +666,7 @@ public final class PlacementConnection implements RegionHeartbeatSender.Audience
 
     private void markUnavailable(String address) {
         contacts.notThere(address);
-        if (address.equals(host.leader())) {
+        if (address.equals(host.get().leader())) {
             // A learner may continue to name a leader that is gone.
             unconfirmedLeader = address;
         }

@@ -6,6 +6,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.flotilladb.proto.ChangePeersRequest;
 import org.flotilladb.proto.GroupMessage;
 import org.flotilladb.proto.Peer;
@@ -48,8 +49,8 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     /** Damaged peers that are not quarantined, because their group needs their votes. By Region. */
     private final TreeMap<Long, Damaged> damaged = new TreeMap<>();
 
-    private StoreReplicas regions;
-    private Notices notices;
+    private final Supplier<StoreReplicas> regions;
+    private final Notices notices;
     private long ticks;
 
     private record Damaged(long peerId, String why) {}
@@ -70,15 +71,13 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
             EventLoop loop,
             LogStore logs,
             KvStore data,
-            StoreCounters counters) {
-        corrupt = new QuarantinedPeers(settings.groups(), clock, data, logs, settings.failPoints());
-        checks = new ReplicaChecks(settings.checks(), clock, scheduler, loop, counters, this);
-    }
-
-    /** Must be called before any other method. */
-    public void connect(StoreReplicas regions, Notices notices) {
+            StoreCounters counters,
+            Supplier<StoreReplicas> regions,
+            Notices notices) {
         this.regions = regions;
         this.notices = notices;
+        corrupt = new QuarantinedPeers(settings.groups(), clock, data, logs, settings.failPoints());
+        checks = new ReplicaChecks(settings.checks(), clock, scheduler, loop, counters, this);
     }
 
     public ReplicaChecks checks() {
@@ -91,12 +90,12 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     @Override
     public void check(long regionId, Consumer<RegionResponse> answer) {
-        checks.check(regions.get(regionId), answer);
+        checks.check(regions.get().get(regionId), answer);
     }
 
     @Override
     public void computeChecksum(long regionId, long index, long term, KvSnapshot snapshot) {
-        checks.computeChecksum(regions.get(regionId), index, term, snapshot);
+        checks.computeChecksum(regions.get().get(regionId), index, term, snapshot);
     }
 
     @Override
@@ -113,13 +112,13 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     @Override
     public RegionPeer get(long regionId) {
-        RegionPeer peer = regions.get(regionId);
+        RegionPeer peer = regions.get().get(regionId);
         return peer == null || peer.removed() || peer.isQuarantined() ? null : peer;
     }
 
     @Override
     public RegionPeer nextToCheck(long aboveRegionId, Predicate<RegionPeer> isDue) {
-        for (RegionPeer peer : regions.after(aboveRegionId)) {
+        for (RegionPeer peer : regions.get().after(aboveRegionId)) {
             if (peer.serving() && peer.region().getPeersCount() > 1 && isDue.test(peer)) {
                 return peer;
             }
@@ -129,7 +128,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     @Override
     public void touch(RegionPeer peer) {
-        regions.touch(peer);
+        regions.get().touch(peer);
     }
 
     @Override
@@ -142,14 +141,14 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     public void quarantine(RegionPeer peer, String why) {
         corrupt.quarantine(peer, checks.corruptPeers(peer.region().getId()), why);
         checks.replaced(peer.region().getId());
-        regions.hide(peer);
-        regions.touch(peer);
+        regions.get().hide(peer);
+        regions.get().touch(peer);
     }
 
     /** The exception is thrown again if no other replica can have the rows. Then the Store stops. */
     @Override
     public void damaged(long regionId, StorageException why) {
-        RegionPeer peer = regions.get(regionId);
+        RegionPeer peer = regions.get().get(regionId);
         if (QuorumCheck.isOnlyVoter(peer.region(), peer.peerId())) {
             throw why;
         }
@@ -307,8 +306,8 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
         QuarantinedPeers.QuarantinedPeer out = corrupt.get(last.getId());
         // While the target has a peer on this Store, that peer may still need these rows. Then it must find that they
         // are damaged.
-        boolean mayBeNeeded =
-                corrupt.get(last.getMerging().getTarget().getId()) == null && !regions.isTargetRemoved(last);
+        boolean mayBeNeeded = corrupt.get(last.getMerging().getTarget().getId()) == null
+                && !regions.get().isTargetRemoved(last);
         if (out != null
                 && !mayBeNeeded
                 && last.getEpoch().getRangeVersion() >= out.region().getEpoch().getRangeVersion()) {
@@ -318,7 +317,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
 
     /** Whether the Store's peer of a Region is quarantined, or soon will be. */
     public boolean isQuarantined(long regionId) {
-        RegionPeer peer = regions.get(regionId);
+        RegionPeer peer = regions.get().get(regionId);
         return corrupt.get(regionId) != null || (peer != null && peer.isQuarantined());
     }
 
@@ -351,7 +350,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
             }
             if (ticks % LOCATE_EVERY_TICKS == 0) {
                 long regionId = out.region().getId();
-                regions.locate(out.region().getStart(), newer -> learnMembers(regionId, newer));
+                regions.get().locate(out.region().getStart(), newer -> learnMembers(regionId, newer));
             }
         }
     }
@@ -359,7 +358,7 @@ public final class ReplicaHealth implements ConsistencyChecker, ReplicaChecks.Re
     private void locateMembers(long regionId) {
         RegionPeer peer = get(regionId);
         if (peer != null) {
-            regions.locate(peer.region().getStart(), newer -> learnMembers(regionId, newer));
+            regions.get().locate(peer.region().getStart(), newer -> learnMembers(regionId, newer));
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.flotilladb.proto.ClusterInit;
 import org.flotilladb.proto.Peer;
 import org.flotilladb.proto.Region;
@@ -72,6 +73,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     private final MergeCoordinator merges;
     private final ActivePeers active;
     private final HibernationManager hibernation;
+    private final Supplier<Watcher> watcher;
 
     private final TreeMap<Long, RegionPeer> peers = new TreeMap<>();
     /** Regions that a split has created, and whose peers on this Store campaign at the next tick. */
@@ -82,9 +84,6 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     /** Peers whose writes without a log entry have no response yet. */
     private final ArrayDeque<RegionPeer> unanswered = new ArrayDeque<>();
 
-    @SuppressWarnings("NullAway.Init") // Set by connect.
-    private Watcher watcher;
-
     public ReplicaRegistry(
             StoreResources resources,
             RandomSource random,
@@ -94,7 +93,9 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             IncomingSnapshots incoming,
             ReplicaHealth health,
             LockAuthority lockAuthority,
-            RoundWork round) {
+            RoundWork round,
+            Supplier<Watcher> watcher) {
+        this.watcher = watcher;
         this.resources = resources;
         this.cluster = cluster;
         this.byKey = byKey;
@@ -133,11 +134,6 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
                 lockMemory,
                 lockAuthority,
                 pruner);
-    }
-
-    /** Must be called before any peer is opened. */
-    public void connect(Watcher of) {
-        watcher = of;
     }
 
     public WaitForGraph lockWaits() {
@@ -354,7 +350,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
             old.group().node().announceCommit();
             round.touch.accept(old.group());
         }
-        watcher.split(old, added);
+        watcher.get().split(old, added);
     }
 
     // ---- work for the current round --------------------------------------------------------------------------------
@@ -388,7 +384,7 @@ public final class ReplicaRegistry implements StoreReplicas, PeerHost {
     public void report(long regionId) {
         // The timestamp of a new leader may arrive after its peer was closed.
         if (peers.containsKey(regionId)) {
-            watcher.changed(peers.get(regionId));
+            watcher.get().changed(peers.get(regionId));
         }
     }
 

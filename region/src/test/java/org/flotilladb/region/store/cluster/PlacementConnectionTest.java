@@ -54,9 +54,8 @@ class PlacementConnectionTest {
         KvStore data = new MemoryKvStore();
         try (ThreadScheduler scheduler = new ThreadScheduler("test", 1)) {
             EventLoop loop = new EventLoop(scheduler, true, () -> {}, Assertions::fail);
-            PlacementConnection connection =
-                    new PlacementConnection(settings, clock, new Nodes(redirects), loop, data, request -> {}, 1);
-            connection.setPlacementHost(new NoLeader());
+            PlacementConnection connection = new PlacementConnection(
+                    settings, clock, new Nodes(redirects), loop, data, NoLeader::new, request -> {}, 1);
             connection.setKnown(KnownCluster.newBuilder().setStoreId(1).build());
             loop.submit(() -> connection.askLeader(PlacementRequest.getDefaultInstance(), answers::add));
             loop.awaitIdle();
