@@ -38,7 +38,7 @@ final class BlockScan {
     private static final Pair COUNTED_ROW = new Pair(BlockRow.NONE, BlockRow.NONE);
 
     private final RowSnapshot snapshot;
-    private final BlockCache cache;
+    private final RowCache cache;
     private final BlockSettings settings;
     private final boolean reverse;
     private final int limit;
@@ -183,7 +183,7 @@ final class BlockScan {
             return false;
         }
         if (isRepeated == null) {
-            isRepeated = cache.missesOften(reverse && gap.end() != null ? gap.end() : gap.start());
+            isRepeated = cache.missed.missesOften(reverse && gap.end() != null ? gap.end() : gap.start());
         }
         return isRepeated || hasMetDeleted;
     }

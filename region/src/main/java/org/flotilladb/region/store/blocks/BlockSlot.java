@@ -2,7 +2,7 @@ package org.flotilladb.region.store.blocks;
 
 import org.jspecify.annotations.Nullable;
 
-/** The place of a block in the {@link BlockCache}. Readers call {@link #use}; all else needs the lock of the cache. */
+/** The place of a block in the {@link RowCache}. Readers call {@link #use}; all else needs the lock of the cache. */
 final class BlockSlot {
     /** The scan that has loaded a block returns to it for its next page or row. That is no sign of further reads. */
     private static final int FIRST_USE_LOADS = 4;
@@ -22,8 +22,7 @@ final class BlockSlot {
     /** Whether the block ends with the next version of its key. */
     boolean isForCommit;
 
-    @Nullable
-    SlotQueue queue;
+    EvictionQueues.@Nullable SlotQueue queue;
 
     @Nullable
     BlockSlot older;
@@ -49,44 +48,6 @@ final class BlockSlot {
                 && (load - addedLoad >= FIRST_USE_LOADS || tick - addedTick >= FIRST_USE_TICKS)) {
             isUsed = true;
             usedTick = tick;
-        }
-    }
-
-    /** Slots in the order of their arrival. */
-    static final class SlotQueue {
-        @Nullable
-        BlockSlot oldest;
-
-        private @Nullable BlockSlot newest;
-        long sizeBytes;
-
-        void add(BlockSlot slot) {
-            slot.queue = this;
-            slot.older = newest;
-            if (newest == null) {
-                oldest = slot;
-            } else {
-                newest.newer = slot;
-            }
-            newest = slot;
-            sizeBytes += slot.block.heapBytes();
-        }
-
-        void remove(BlockSlot slot) {
-            if (slot.older == null) {
-                oldest = slot.newer;
-            } else {
-                slot.older.newer = slot.newer;
-            }
-            if (slot.newer == null) {
-                newest = slot.older;
-            } else {
-                slot.newer.older = slot.older;
-            }
-            slot.queue = null;
-            slot.older = null;
-            slot.newer = null;
-            sizeBytes -= slot.block.heapBytes();
         }
     }
 }

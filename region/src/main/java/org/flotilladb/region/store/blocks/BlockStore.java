@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BlockStore implements KvStore {
     final BlockSettings settings;
-    final BlockCache cache;
+    final RowCache cache;
     final KeyFilters filters;
     final FailPoints failPoints;
 
@@ -43,7 +43,7 @@ public final class BlockStore implements KvStore {
         this.stored = stored;
         this.settings = settings;
         this.failPoints = failPoints;
-        this.cache = new BlockCache(settings, !stored.isInMemory(), failPoints);
+        this.cache = new RowCache(settings, !stored.isInMemory(), failPoints);
         this.filters = new KeyFilters(stored, settings, background);
         this.deletedRuns = new DeletedRuns(stored, settings);
         deletedRuns.blocks().forEach(block -> cache.add(List.of(block), 0));
@@ -128,7 +128,7 @@ public final class BlockStore implements KvStore {
             return;
         }
         boolean hasRoom = cache.hasRoom();
-        if (hasRoom || cache.missesOften(key)) {
+        if (hasRoom || cache.missed.missesOften(key)) {
             load(key, hasRoom, region, stored, batch);
         } else {
             cache.addForCommit(noted(key, BlockLoader.loadKey(stored, batch, key)), batch);

@@ -201,7 +201,7 @@ final class KeyFilters {
 
     /** Evicts the filters that were not used for a minute, if there is no room for others. */
     synchronized void tick() {
-        if (++ticks % BlockCache.IDLE_TICKS == 0 && !hasRoom()) {
+        if (++ticks % RowCache.IDLE_TICKS == 0 && !hasRoom()) {
             for (KeyFilter filter : byStart.values()) {
                 if (!filter.isUsed) {
                     remove(filter);

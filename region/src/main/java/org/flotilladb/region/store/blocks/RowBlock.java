@@ -17,7 +17,7 @@ final class RowBlock {
     /** The second array has at most this share of the first one. Then both are joined. */
     private static final int CHANGED_SHARE = 8;
 
-    /** This object, the headers of its arrays, and its place in the {@link BlockCache}. */
+    /** This object, the headers of its arrays, and its place in the {@link RowCache}. */
     private static final int OVERHEAD_BYTES = 336;
 
     /**

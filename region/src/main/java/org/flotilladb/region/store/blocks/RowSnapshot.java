@@ -46,8 +46,8 @@ public final class RowSnapshot implements AutoCloseable {
             if (store.filters.lacks(key, batch) && stored.get(Family.LOCK, MvccKeys.prefix(key)) == null) {
                 return observed(key, readTs, bypass, Read.ABSENT);
             }
-            boolean wantsNeighbors = store.cache.hasRoom() || store.cache.missesInOrder(key);
-            if (!wantsNeighbors && !store.cache.missesOften(key)) {
+            boolean wantsNeighbors = store.cache.hasRoom() || store.cache.missed.missesInOrder(key);
+            if (!wantsNeighbors && !store.cache.missed.missesOften(key)) {
                 return seek(key, readTs, bypass);
             }
             block = store.load(key, wantsNeighbors, region, stored, batch);

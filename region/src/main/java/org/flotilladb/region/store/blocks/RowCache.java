@@ -1,51 +1,35 @@
 package org.flotilladb.region.store.blocks;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.flotilladb.region.runtime.FailPoints;
-import org.flotilladb.region.store.blocks.BlockSlot.SlotQueue;
 import org.flotilladb.region.store.mvcc.KeySpan;
 import org.flotilladb.region.store.mvcc.KeyTree;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocks of one Store. They do not overlap, and each has all changes up to the write batch that is being written.
- * Thread-safe: lookups take no lock.
+ * The rows that one Store keeps in memory, in blocks. Thread-safe: lookups take no lock, and changes take the lock of this object.
  *
- * <p>A new block is on probation, and is evicted first unless a read uses it. So blocks that are read once do not displace
- * the others. See Yang et al., "FIFO queues are all you need for cache eviction" (2023).
+ * <ul>
+ * <li>Blocks do not overlap.
+ * <li>Each block has all changes up to the write batch that is being written. A loaded block first receives the {@link RecentChanges}
+ *     that it lacks, or is not added.
+ * <li>After each change the blocks fit the memory of this Store: {@link EvictionQueues} selects those that leave.
+ * </ul>
  */
-final class BlockCache {
-    private static final int PROBATION_SHARE = 8;
+final class RowCache {
     private static final int ROOM_SHARE = 64;
-    private static final int HISTORY_SHARE = 16;
-    private static final long MAX_HISTORY_BYTES = 1 << 20;
 
     /** About a minute. A block that was not read for so long makes room for large scans. */
     static final int IDLE_TICKS = 600;
 
-    private static final int SLOTS_PER_TICK = 1024;
-
     /** One load replaces so many blocks of single keys at most. */
     private static final int MAX_REPLACED = 256;
 
-    private static final int MISSED_KEYS_BITS = 14;
-
-    /**
-     * A key is worth an eviction if it was missing so often a short time before. Once would also happen by chance, and single keys
-     * would then replace the blocks, in which a row takes a quarter of the memory. One less than a power of two.
-     */
-    private static final int MIN_EARLIER_MISSES = 3;
-
-    /** A block of neighbors costs about as much as so many seeks. */
-    private static final int MIN_MISSED_NEIGHBORS = 7;
+    final MissedKeys missed = new MissedKeys();
 
     private final BlockSettings settings;
     private final boolean keepsLiveRows;
@@ -53,33 +37,16 @@ final class BlockCache {
     /** By the start of their blocks. One thread at a time changes them. */
     private volatile KeyTree<BlockSlot> slots = new KeyTree<>();
 
-    private final SlotQueue probation = new SlotQueue();
-    private final SlotQueue proven = new SlotQueue();
-
-    /** All changes after {@link #historyFrom}. A block that a reader has loaded may lack some of them. */
-    private final ArrayDeque<RowChange> history = new ArrayDeque<>();
+    private final EvictionQueues queues = new EvictionQueues(this::remove);
+    private final RecentChanges history = new RecentChanges();
 
     /** The first keys of the blocks whose long runs of deleted keys are not recorded yet. */
     private final TreeSet<byte[]> unrecorded = new TreeSet<>(Arrays::compareUnsigned);
-
-    private long historyBytes;
-    private long historyFrom;
 
     /** Whether a reader has offered a block. Otherwise writes cost nothing. */
     private boolean isInUse;
     /** Whether the history was too short for the last load. */
     private boolean awaitsLoad;
-
-    /**
-     * The hashes of keys that were missing while there was no room, with a count in their last bits.
-     * Races only change which keys are loaded.
-     */
-    private int @Nullable [] missedKeys;
-
-    /** The last key that was missing, and how many of its neighbors were missing just before. Races have the same effect. */
-    private byte[] lastMissed = BlockRow.NONE;
-
-    private int missedNeighbors;
 
     private boolean closed;
     private volatile long sizeBytes;
@@ -88,7 +55,7 @@ final class BlockCache {
     private volatile int loads;
 
     /** @param keepsLiveRows false if the data store finds them as fast. Then only blocks with many deleted keys are kept */
-    BlockCache(BlockSettings settings, boolean keepsLiveRows, FailPoints failPoints) {
+    RowCache(BlockSettings settings, boolean keepsLiveRows, FailPoints failPoints) {
         this.keepsLiveRows = keepsLiveRows;
         this.settings = settings;
         this.failPoints = failPoints;
@@ -170,33 +137,6 @@ final class BlockCache {
         return hasRoom;
     }
 
-    /** Notes that a key is missing. Returns whether it is worth an eviction. */
-    boolean missesOften(byte[] key) {
-        int[] hashes = missedKeys;
-        if (hashes == null) {
-            hashes = new int[1 << MISSED_KEYS_BITS];
-            missedKeys = hashes;
-        }
-        int hash = (int) KeyFilter.hash(key);
-        int at = hash * 0x9e3779b9 >>> (Integer.SIZE - MISSED_KEYS_BITS);
-        int earlier = ((hashes[at] ^ hash) & ~MIN_EARLIER_MISSES) == 0 ? hashes[at] & MIN_EARLIER_MISSES : 0;
-        hashes[at] = (hash & ~MIN_EARLIER_MISSES) | Math.min(earlier + 1, MIN_EARLIER_MISSES);
-        return earlier == MIN_EARLIER_MISSES;
-    }
-
-    /** Notes that a key is missing. Returns whether a reader passes its table in key order, as a join or a MERGE often does. */
-    boolean missesInOrder(byte[] key) {
-        byte[] before = lastMissed;
-        lastMissed = key;
-        int last = key.length - 1;
-        boolean follows = last >= 0
-                && before.length == key.length
-                && Arrays.mismatch(before, key) == last
-                && key[last] == (byte) (before[last] + 1);
-        missedNeighbors = follows ? missedNeighbors + 1 : 0;
-        return missedNeighbors >= MIN_MISSED_NEIGHBORS;
-    }
-
     long sizeBytes() {
         return sizeBytes;
     }
@@ -214,20 +154,21 @@ final class BlockCache {
             isInUse = true;
             settings.memory().join();
         }
-        awaitsLoad = batch < historyFrom;
+        awaitsLoad = !history.hasAllAfter(batch);
         if (closed || awaitsLoad) {
             return;
         }
         KeySpan span = new KeySpan(
                 blocks.get(0).span.start(), blocks.get(blocks.size() - 1).span.end());
-        List<RowChange> missed = changesSince(batch, span);
+        List<RowChange> lacking =
+                failPoints.hit("block-added-without-history") ? List.of() : history.after(batch, span);
         removeOverlapping(span);
         int before = loads;
         loads = before + 1;
         int from = 0;
         for (RowBlock block : blocks) {
-            int to = endWithin(missed, from, block.span);
-            block.after(missed.subList(from, to)).split(settings).forEach(this::insert);
+            int to = endWithin(lacking, from, block.span);
+            block.after(lacking.subList(from, to)).split(settings).forEach(this::insert);
             from = to;
         }
         evict();
@@ -240,22 +181,6 @@ final class BlockCache {
         if (slot != null && slot.block == block) {
             slot.isForCommit = true;
         }
-    }
-
-    private List<RowChange> changesSince(long batch, KeySpan span) {
-        List<RowChange> found = new ArrayList<>();
-        for (Iterator<RowChange> changes = history.descendingIterator(); changes.hasNext(); ) {
-            RowChange change = changes.next();
-            if (change.batch() <= batch) {
-                break;
-            }
-            if (span.contains(change.key()) && !failPoints.hit("block-added-without-history")) {
-                found.add(change);
-            }
-        }
-        Collections.reverse(found);
-        found.sort(RowChange.BY_KEY);
-        return found;
     }
 
     private static int endWithin(List<RowChange> sorted, int from, KeySpan span) {
@@ -272,13 +197,13 @@ final class BlockCache {
             endUse();
         }
         if (!isInUse) {
-            historyFrom = batch;
+            history.lose(batch);
             return;
         }
         writes.replaced().forEach(span -> forget(batch, span));
         List<RowChange> changes = writes.changes(batch, failPoints);
         changes.sort(RowChange.BY_KEY);
-        remember(changes);
+        history.add(changes, settings.memory().shareBytes());
         for (int from = 0, to; from < changes.size(); from = to) {
             BlockSlot slot = slots.below(changes.get(from).key(), true);
             to = slot == null ? from : endWithin(changes, from, slot.block.span);
@@ -302,27 +227,13 @@ final class BlockCache {
             return;
         }
         List<RowBlock> parts = next.split(settings);
-        Objects.requireNonNull(slot.queue).sizeBytes += parts.get(0).heapBytes() - slot.block.heapBytes();
-        slot.block = parts.get(0);
+        queues.replaceBlock(slot, parts.get(0));
         parts.subList(1, parts.size()).forEach(this::insert);
-    }
-
-    private void remember(List<RowChange> changes) {
-        long maxBytes = Math.min(MAX_HISTORY_BYTES, settings.memory().shareBytes() / HISTORY_SHARE);
-        for (RowChange change : changes) {
-            history.add(change);
-            historyBytes += change.heapBytes();
-            while (historyBytes > maxBytes) {
-                RowChange oldest = history.remove();
-                historyBytes -= oldest.heapBytes();
-                historyFrom = Math.max(historyFrom, oldest.batch());
-            }
-        }
     }
 
     /** Removes the blocks of a span whose rows a write batch changes in an unknown way. */
     synchronized void forget(long batch, KeySpan span) {
-        historyFrom = batch;
+        history.lose(batch);
         if (!failPoints.hit("block-of-removed-range-kept")) {
             removeOverlapping(span);
         }
@@ -349,7 +260,7 @@ final class BlockCache {
         // First, because a reader may run out of heap here, and the Store continues then.
         slots = slots.with(slot.start(), slot);
         // To load a merged block again takes much longer than its size suggests.
-        (block.horizon.purgedKeys() > settings.rows() ? proven : probation).add(slot);
+        queues.add(slot, block.horizon.purgedKeys() > settings.rows());
         noteUnrecorded(slot);
     }
 
@@ -376,31 +287,14 @@ final class BlockCache {
     private void remove(BlockSlot slot) {
         slots = slots.without(slot.start());
         unrecorded.remove(slot.start());
-        Objects.requireNonNull(slot.queue).remove(slot);
+        queues.remove(slot);
     }
 
     // ---- eviction --------------------------------------------------------------------------------------------------
 
     private void evict() {
-        long maxBytes = settings.memory().shareBytes();
-        // Readers may mark blocks as fast as this loop clears the marks.
-        int secondChances = SLOTS_PER_TICK;
-        while (probation.sizeBytes + proven.sizeBytes > maxBytes) {
-            boolean fromProbation = proven.oldest == null || probation.sizeBytes > maxBytes / PROBATION_SHARE;
-            BlockSlot slot = Objects.requireNonNull(fromProbation ? probation.oldest : proven.oldest);
-            if (slot.isUsed && !slot.isForCommit && (fromProbation || secondChances-- > 0)) {
-                prove(slot);
-            } else {
-                remove(slot);
-            }
-        }
-        sizeBytes = probation.sizeBytes + proven.sizeBytes;
-    }
-
-    private void prove(BlockSlot slot) {
-        Objects.requireNonNull(slot.queue).remove(slot);
-        slot.isUsed = false;
-        proven.add(slot);
+        queues.evictAbove(settings.memory().shareBytes());
+        sizeBytes = queues.sizeBytes();
     }
 
     /** Evicts idle blocks if others need their room, and follows the share of this Store. */
@@ -409,24 +303,9 @@ final class BlockCache {
         ticks = before + 1;
         if (lacksRoom) {
             lacksRoom = false;
-            evictIdle(probation);
-            evictIdle(proven);
+            queues.evictIdle(ticks);
         }
         evict();
-    }
-
-    private void evictIdle(SlotQueue queue) {
-        for (int i = 0; i < SLOTS_PER_TICK && queue.oldest != null; i++) {
-            BlockSlot slot = queue.oldest;
-            if (ticks - slot.usedTick > IDLE_TICKS) {
-                remove(slot);
-            } else if (queue == proven || slot.isUsed) {
-                queue.remove(slot);
-                proven.add(slot);
-            } else {
-                break;
-            }
-        }
     }
 
     private void endUse() {
@@ -435,7 +314,6 @@ final class BlockCache {
         }
         isInUse = false;
         history.clear();
-        historyBytes = 0;
     }
 
     synchronized void close() {
