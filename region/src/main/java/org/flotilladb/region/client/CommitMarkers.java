@@ -85,7 +85,7 @@ public final class CommitMarkers {
     /** Names a new transaction by the ticket, which must not be used again. Does nothing if the transaction would read at this timestamp. */
     public void begin(Transaction transaction, MarkerTicket ticket) {
         if (transaction.readCommitted() && isFresh(ticket)) {
-            transaction.start(ticket.marker.startTs, ticket.issuedNs);
+            transaction.timestamps().start(ticket.marker.startTs, ticket.issuedNs);
         }
     }
 

@@ -25,7 +25,7 @@ record EarlyView(Transaction transaction, TimestampView later) implements ReadVi
 
     @Override
     public CompletableFuture<List<byte[]>> getAll(List<byte[]> keys) {
-        LateStatement statement = transaction.late();
+        LateStatement statement = transaction.timestamps().late();
         return statement == null
                 ? later.getAll(keys)
                 : statement
@@ -36,7 +36,7 @@ record EarlyView(Transaction transaction, TimestampView later) implements ReadVi
 
     @Override
     public Page tryScan(byte[] start, byte[] end, boolean reverse, int limit, int maxBytes, long pending) {
-        long ts = transaction.currentReadTs();
+        long ts = transaction.timestamps().current();
         return ts == 0 ? Page.NOT_SERVED : later.tryScan(start, end, reverse, limit, maxBytes, ts);
     }
 

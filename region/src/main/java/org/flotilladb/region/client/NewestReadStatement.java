@@ -69,7 +69,7 @@ public final class NewestReadStatement implements ReadView {
             return obstacle;
         }
         end();
-        transaction.noteNewestReads();
+        transaction.timestamps().noteNewestReads();
         rows = opened;
         if (transaction.isOver()) {
             // Another thread has ended the transaction, and has not seen these rows.
@@ -93,7 +93,7 @@ public final class NewestReadStatement implements ReadView {
         }
         end();
         remote = new RemoteNewestReader(client, besideKey);
-        transaction.noteNewestReads();
+        transaction.timestamps().noteNewestReads();
         return true;
     }
 

@@ -38,7 +38,7 @@ final class TimestampView implements ReadView {
 
     @Override
     public long tryTimestamp() {
-        return transaction.tryReadTs();
+        return transaction.timestamps().tryReadTs();
     }
 
     @Override
@@ -81,7 +81,7 @@ final class TimestampView implements ReadView {
     @Override
     public CompletableFuture<String> describe(byte[] key) {
         return regions.cache().locate(key).thenApply(route -> {
-            if (reads.areClosedFor(route.region(), transaction.currentReadTs())) {
+            if (reads.areClosedFor(route.region(), transaction.timestamps().current())) {
                 return "at a closed timestamp, by the replica of "
                         + regions.environment().local().address();
             }

@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.flotilladb.base.Optimization;
 import org.flotilladb.proto.Fence;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.ReadRange;
@@ -21,27 +19,33 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.client.lock.LockGuards;
 import org.flotilladb.region.client.read.LateStatement;
 import org.flotilladb.region.client.read.PushdownPage;
-import org.flotilladb.region.client.routing.RegionClient;
-import org.flotilladb.region.client.routing.SpareTimestamps.Spare;
 import org.flotilladb.region.runtime.LateTimestamps;
 import org.flotilladb.region.runtime.LocalNode;
 import org.flotilladb.region.runtime.LocalReads.Page;
 import org.flotilladb.region.runtime.LocalReads.Read;
 
 /**
- * One transaction. It reads at timestamps, buffers its writes, and commits them in one or two phases.
+ * One transaction. It reads committed rows, merges them with its buffered writes, and commits these in one or two phases.
+ *
+ * <p>A statement reads in one of three ways:
+ *
+ * <ol>
+ * <li>At its timestamp, which the first read requests ({@link TimestampView}). This is the default.
+ * <li>Before it has its timestamp ({@link EarlyView}), after {@link #deferTimestamp}. Its results are valid only when the timestamp has
+ *     confirmed them.
+ * <li>By a lease, without a timestamp ({@link NewestReadStatement}). It then neither writes nor locks.
+ * </ol>
  *
  * <p>One caller at a time uses a transaction. Futures complete on the thread that receives the response, or within the
  * call. A caller that starts another call without waiting for a future abandons the earlier call: its late result has
- * no effect on the transaction. This object's monitor guards the timestamps and the buffer, because responses update
- * them.
+ * no effect on the transaction. Responses update the buffer, the {@link TransactionTimestamps timestamps} and the {@link
+ * TransactionLocks locks}, so this object's monitor guards all three. It is never held while a request is sent.
  */
 public final class Transaction {
     /** Used in place of a timestamp for reads of the newest versions, see {@link NewestReadStatement}. */
     public static final long NEWEST = Long.MAX_VALUE;
 
     private final TransactionClient client;
-    private final RegionClient regions;
     private volatile boolean readCommitted;
     /** The read set; null unless the transaction is serializable. */
     private volatile ReadSet readSet;
@@ -49,23 +53,10 @@ public final class Transaction {
     private final WriteBuffer buffer;
     private final SchemaVersions schemaVersions = new SchemaVersions();
 
-    private long startTs;
-    private long readTs;
-    private long firstReadTs;
-    private long highestReadTs;
-    private long startedNs;
-    /** Whether the Placement Driver keeps the versions that this transaction may read. */
-    private boolean registered;
-
+    private final TransactionTimestamps timestamps;
     private final TransactionLocks locks;
     /** Null unless locks of FOR UPDATE protect the commit. Set before the first statement. */
     private TransactionGuard guard;
-
-    /** Null unless other nodes run sessions of the same application. */
-    private Supplier<CompletableFuture<List<Long>>> remoteGuards;
-
-    /** Incremented by each new statement, so that a late timestamp of an earlier statement is recognized. */
-    private long statementNumber;
 
     private volatile boolean ended;
     private volatile long commitTs;
@@ -77,8 +68,6 @@ public final class Transaction {
     private BooleanSupplier givesUp = () -> false;
 
     private volatile boolean freesSpace;
-    /** Whether the transaction has read versions that may be newer than every timestamp it knows. Guarded by this. */
-    private boolean readsNewerVersions;
 
     /** See {@link #skipsLock}. */
     private boolean skipsLocks;
@@ -86,18 +75,12 @@ public final class Transaction {
     private final NewestReadStatement newest;
     private final TimestampView atTimestamp;
 
-    /** Null unless the statement runs before it has its timestamp. */
-    private volatile LateStatement late;
-
-    /** The position in the buffer at which that statement has begun. */
-    private long lateMark;
-
     Transaction(TransactionClient client, IsolationLevel isolation) {
         this.client = client;
-        this.regions = client.regionClient();
         this.buffer = new WriteBuffer(client.memory());
         this.readCommitted = isolation == IsolationLevel.READ_COMMITTED;
         this.readSet = isolation == IsolationLevel.SERIALIZABLE ? new ReadSet() : null;
+        this.timestamps = new TransactionTimestamps(this, buffer, schemaVersions);
         this.locks = new TransactionLocks(this, buffer);
         this.newest = new NewestReadStatement(this);
         this.atTimestamp = new TimestampView(this);
@@ -111,7 +94,7 @@ public final class Transaction {
 
     /** The read set that the commit must validate. A transaction without writes needs no validation. */
     public synchronized List<ReadRange> readsToValidate() {
-        return readSet == null || !buffer.hasWrites() ? List.of() : readSet.list(readTs > startTs ? readTs : 0);
+        return readSet == null || !buffer.hasWrites() ? List.of() : readSet.list(timestamps.readTsAfterStart());
     }
 
     /**
@@ -123,9 +106,8 @@ public final class Transaction {
         readSet = serializable ? new ReadSet() : null;
     }
 
-    /** Not for READ COMMITTED. */
-    synchronized long snapshotTs() {
-        return Math.max(startTs, readTs);
+    TransactionTimestamps timestamps() {
+        return timestamps;
     }
 
     void addReadKey(byte[] key) {
@@ -151,8 +133,8 @@ public final class Transaction {
     }
 
     /** The start timestamp; 0 until the transaction needs one. */
-    public synchronized long startTs() {
-        return startTs;
+    public long startTs() {
+        return timestamps.startTs();
     }
 
     /** Lets the commit end a wait for locks as after its timeout. It asks between two requests, on any thread. */
@@ -165,15 +147,17 @@ public final class Transaction {
      * own such locks. Called before the first statement. The locks of a database with one Store cannot be lost.
      */
     public void join(LockGuards process) {
-        LocalNode local = regions.environment().local();
+        LocalNode local = client.regionClient().environment().local();
         if (guard == null && (local == null || LocalNode.isReached(local.address()))) {
-            guard = new TransactionGuard(process, regions, locks);
+            guard = new TransactionGuard(process, client.regionClient(), locks);
         }
     }
 
     /** After {@link #join}: lets the commit also depend on the guards of an application in another process. */
     public void relyOn(Supplier<CompletableFuture<List<Long>>> guards) {
-        remoteGuards = guards;
+        if (guard != null) {
+            guard.relyOn(guards);
+        }
     }
 
     /** How many locks of FOR UPDATE can protect other transactions. Any thread that has seen {@link #join}. */
@@ -188,7 +172,7 @@ public final class Transaction {
 
     /** Requires this object's monitor. */
     void guarded(byte[] key, LockGrant grant, Object thread) {
-        guard.locked(startTs, key, grant, thread);
+        guard.locked(startTs(), key, grant, thread);
     }
 
     /** Notes that the application will not know of the rollback. Its commits that rely on the locks then fail. Any thread. */
@@ -227,10 +211,7 @@ public final class Transaction {
         atTimestamp.statementBegins();
         synchronized (this) {
             dropUnconfirmed();
-            if (readCommitted) {
-                readTs = 0;
-                statementNumber++;
-            }
+            timestamps.statementBegins();
         }
     }
 
@@ -242,86 +223,25 @@ public final class Transaction {
      * @param readsEarly false if the first read takes the timestamp
      */
     public CompletableFuture<Void> deferTimestamp(boolean readsEarly) {
-        if (!readCommitted
-                || regions.placement().lateTimestampNode() == null
-                || tryReadTs() > 0
-                || Optimization.LATE_TIMESTAMPS.isOff()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        long requestedBy;
-        synchronized (this) {
-            requestedBy = statementNumber;
-            Spare spare = startTs == 0 ? regions.placement().spares().take() : null;
-            if (spare != null) {
-                start(spare.timestamp(), spare.receivedNs());
-            }
-            if (startTs != 0) {
-                defer(readsEarly);
-                return CompletableFuture.completedFuture(null);
-            }
-        }
-        return regions.placement().timestamp().thenAccept(fresh -> {
-            synchronized (this) {
-                if (requestedBy == statementNumber && startTs == 0 && !ended) {
-                    start(fresh, regions.nowNs());
-                    defer(readsEarly);
-                }
-            }
-        });
-    }
-
-    private void defer(boolean readsEarly) {
-        lateMark = buffer.mark();
-        late = new LateStatement(regions, readsEarly);
+        return timestamps.defer(readsEarly);
     }
 
     /** Whether the statement has deferred its timestamp, and still has none. */
     public boolean isUnconfirmed() {
-        return late != null;
-    }
-
-    LateStatement late() {
-        return late;
-    }
-
-    /** Uses a late timestamp, unless its statement has ended or has received another one. Returns that of the statement. */
-    synchronized long confirmed(LateStatement statement, long timestamp) {
-        if (late == statement) {
-            buffer.confirm(lateMark, timestamp);
-            schemaVersions.confirm(timestamp);
-            useReadTs(timestamp);
-            late = null;
-        }
-        return readTs;
+        return timestamps.late() != null;
     }
 
     /** Undoes a statement that has ended without its timestamp. It has no locks. */
     public void dropUnconfirmed() {
-        if (late == null) {
-            return;
-        }
-        locks.cancelWait();
-        synchronized (this) {
-            if (late != null && !ended) {
-                buffer.rollbackTo(lateMark);
-                schemaVersions.removePending();
-                late = null;
-            }
+        if (isUnconfirmed()) {
+            locks.cancelWait();
+            timestamps.undoUnconfirmed();
         }
     }
 
     /** The reads of the newest versions by the current statement. The caller's thread only. */
     public NewestReadStatement newest() {
         return newest;
-    }
-
-    /** Notes that the next reads may return versions newer than every timestamp that this transaction knows. */
-    synchronized void noteNewestReads() {
-        readsNewerVersions = true;
-    }
-
-    private synchronized boolean hasReadNewerVersions() {
-        return readsNewerVersions;
     }
 
     /**
@@ -332,112 +252,16 @@ public final class Transaction {
         return view().describe(key);
     }
 
-    synchronized long currentReadTs() {
-        return readTs;
-    }
-
-    /** The read timestamp, or -1 if the caller must request one from the Placement Driver. */
-    long tryReadTs() {
-        long requestedBy;
-        synchronized (this) {
-            if (readTs != 0) {
-                return readTs;
-            }
-            if (late != null) {
-                return -1;
-            }
-            if (!readCommitted && startTs != 0) {
-                useReadTs(startTs);
-                return readTs;
-            }
-            requestedBy = statementNumber;
-        }
-        // Not under the monitor: the call may run the Store's event loop on this thread.
-        return client.open().tryRequest(fresh -> useReadTs(fresh, requestedBy));
-    }
-
-    private synchronized void useReadTs(long ts) {
-        readTs = ts;
-        firstReadTs = firstReadTs == 0 ? ts : firstReadTs;
-        // The timestamp was requested after those reads, so it is above the versions that they returned.
-        readsNewerVersions = false;
-        noteReadTs(ts);
-        if (startTs == 0) {
-            start(ts, regions.nowNs());
-        }
-    }
-
-    synchronized void start(long ts, long atNs) {
-        startTs = ts;
-        startedNs = atNs;
-        if (!ended) {
-            registered = true;
-            client.open().begins(ts);
-        }
-    }
-
-    /**
-     * Reads at this timestamp from now on, without registration: garbage collection does not wait for this transaction.
-     */
-    synchronized void readAt(long ts) {
-        startTs = ts;
-        useReadTs(ts);
-    }
-
-    /** Allows the garbage collection of the versions that only this transaction could read. */
-    private void unregister() {
-        long registeredTs;
-        synchronized (this) {
-            registeredTs = registered ? startTs : 0;
-            registered = false;
-        }
-        if (registeredTs != 0) {
-            client.open().ends(registeredTs);
-        }
-    }
-
-    /**
-     * Uses a timestamp that arrived from the Placement Driver, unless a newer statement has started since the request.
-     */
-    private synchronized long useReadTs(long fresh, long requestedBy) {
-        if (requestedBy != statementNumber) {
-            return fresh;
-        }
-        if (readTs == 0) {
-            useReadTs(!readCommitted && startTs != 0 ? startTs : fresh);
-        }
-        return readTs;
-    }
-
-    synchronized void noteReadTs(long ts) {
-        highestReadTs = Math.max(highestReadTs, ts);
-    }
-
     /** The read timestamp of the current statement. */
     public CompletableFuture<Long> readTs() {
-        if (newest.isOn()) {
-            return CompletableFuture.completedFuture(NEWEST);
-        }
-        LateStatement statement = late;
-        if (statement != null) {
-            return statement.confirm().thenApply(timestamp -> confirmed(statement, timestamp));
-        }
-        long ts = tryReadTs();
-        if (ts > 0) {
-            return CompletableFuture.completedFuture(ts);
-        }
-        long requestedBy;
-        synchronized (this) {
-            requestedBy = statementNumber;
-        }
-        return client.open().request(fresh -> useReadTs(fresh, requestedBy));
+        return newest.isOn() ? CompletableFuture.completedFuture(NEWEST) : timestamps.request();
     }
 
     // ---- reads -----------------------------------------------------------------------------------------------------
 
     /** How the current statement reads. */
     private ReadView view() {
-        return viewAt(newest.isOn() ? NEWEST : late != null ? LateTimestamps.PENDING : 0);
+        return viewAt(newest.isOn() ? NEWEST : isUnconfirmed() ? LateTimestamps.PENDING : 0);
     }
 
     /** How a scan reads that has begun with this timestamp. */
@@ -466,7 +290,7 @@ public final class Transaction {
     /** As {@link #getAll(List)}, but the keys do not join the read set: a later version of them causes no conflict. */
     public CompletableFuture<List<byte[]>> peekAll(List<byte[]> keys) {
         // Callers keep what they learn here beyond the statement, so an early read will not do.
-        return late == null ? getAll(keys, true, true) : readTs().thenCompose(ts -> getAll(keys, true, true));
+        return !isUnconfirmed() ? getAll(keys, true, true) : readTs().thenCompose(ts -> getAll(keys, true, true));
     }
 
     /** As {@link #getAll(List)}, without buffered writes. */
@@ -535,7 +359,7 @@ public final class Transaction {
 
     /** Completes with null if the caller must read at the timestamp. */
     CompletableFuture<PushdownPage> scanEarly(byte[] start, byte[] end, int limit, RowReferences references) {
-        LateStatement statement = late;
+        LateStatement statement = timestamps.late();
         return statement == null
                 ? CompletableFuture.completedFuture(null)
                 : statement.scan(start, end, limit, references);
@@ -553,18 +377,8 @@ public final class Transaction {
 
     // ---- writes ----------------------------------------------------------------------------------------------------
 
-    /**
-     * The timestamp above which a version from another transaction conflicts with a write of this statement; 0 for the
-     * start timestamp.
-     */
     synchronized long writeTs() {
-        if (skipsLocks && firstReadTs != 0) {
-            return firstReadTs > startTs ? firstReadTs : 0;
-        }
-        if (late != null) {
-            return LateTimestamps.PENDING;
-        }
-        return readTs > startTs ? readTs : 0;
+        return timestamps.writeTs(skipsLocks);
     }
 
     public void put(byte[] key, byte[] value) {
@@ -616,7 +430,7 @@ public final class Transaction {
     public void plans(byte[] prefix) {
         long mark = buffer().mark();
         synchronized (this) {
-            schemaVersions.add(prefix, late == null ? readTs : LateTimestamps.PENDING, mark);
+            schemaVersions.add(prefix, isUnconfirmed() ? LateTimestamps.PENDING : timestamps.current(), mark);
         }
     }
 
@@ -649,7 +463,7 @@ public final class Transaction {
         synchronized (this) {
             undone = buffer.rollbackTo(mark);
             schemaVersions.rollbackTo(mark, buffer);
-            lateMark = Math.min(lateMark, mark);
+            timestamps.rolledBackTo(mark);
         }
         locks.releaseInserted(undone);
     }
@@ -665,7 +479,7 @@ public final class Transaction {
      */
     public synchronized boolean skipsLock() {
         // The caller may have collected a part that it has not locked yet.
-        skipsLocks |= !buffer.hasRoomForLocks(2 * TransactionLocks.MAX_PART_KEYS);
+        skipsLocks |= !buffer.hasRoomForLocks(2 * LockAttempt.MAX_PART_KEYS);
         return skipsLocks;
     }
 
@@ -737,12 +551,12 @@ public final class Transaction {
      * @return false if the caller must lock the keys now
      */
     public boolean lockNewLater(List<byte[]> keys) {
-        LateStatement statement = late;
+        LateStatement statement = timestamps.late();
         long timestamp = statement == null ? 0 : statement.arrivedTimestamp();
         if (timestamp == 0 || !locks.hasRoomFor(keys) || !statement.areAbsentHere(keys)) {
             return false;
         }
-        confirmed(statement, timestamp);
+        timestamps.confirmed(statement, timestamp);
         locks.leaveToHeartbeats(keys);
         return true;
     }
@@ -755,7 +569,7 @@ public final class Transaction {
      * be determined in time.
      */
     public CompletableFuture<Void> commit() {
-        return commit(regions.settings().operationTimeoutMs());
+        return commit(client.regionClient().settings().operationTimeoutMs());
     }
 
     /**
@@ -774,29 +588,29 @@ public final class Transaction {
      * @param thread as for {@link #lockForUpdate}
      */
     public CompletableFuture<Void> commit(long lockWaitMs, Object thread) {
+        boolean hasTimestamp;
         newest.end();
         locks.cancelWait();
-        boolean hasTimestamp;
         synchronized (this) {
-            if (ended) {
+            if (!end()) {
                 return CompletableFuture.failedFuture(new IllegalStateException("the transaction has ended"));
             }
-            ended = true;
-            statementNumber++;
-            hasTimestamp = startTs != 0;
+            timestamps.ignoreRequested();
+            hasTimestamp = startTs() != 0;
         }
         if (buffer.isEmpty()) {
             // Without a timestamp the transaction is not registered, and has sent no request for a lock.
             if (hasTimestamp) {
-                unregister();
+                timestamps.unregister();
                 locks.releaseAll(false);
             }
             buffer.giveBack();
             return CompletableFuture.completedFuture(null);
         }
         buffer.beginCommit();
-        CompletableFuture<List<Long>> guards = guardsForCommit(thread);
-        return guards.thenCompose(known -> timestampsForCommit())
+        CompletableFuture<List<Long>> guards =
+                guard == null ? CompletableFuture.completedFuture(List.of()) : guard.endForCommit(thread);
+        return guards.thenCompose(known -> timestamps.forCommit())
                 .whenComplete((ts, failure) -> {
                     if (failure != null) {
                         buffer.giveBack();
@@ -805,9 +619,9 @@ public final class Transaction {
                 .thenCompose(ts -> commitFrom(ts, guards.join(), lockWaitMs))
                 .whenComplete((done, failure) -> {
                     if (failure == null) {
-                        late = null;
+                        timestamps.committed();
                     }
-                    unregister();
+                    timestamps.unregister();
                     locks.releaseAll(failure == null);
                     if (guard != null) {
                         guard.close(failure == null);
@@ -815,47 +629,25 @@ public final class Transaction {
                 });
     }
 
-    private CompletableFuture<List<Long>> guardsForCommit(Object thread) {
-        if (guard == null) {
-            return CompletableFuture.completedFuture(List.of());
+    /** Returns false if the transaction has ended before. */
+    private synchronized boolean end() {
+        if (ended) {
+            return false;
         }
-        CompletableFuture<List<Long>> local = guard.forCommit(thread);
-        guard.end();
-        return remoteGuards == null
-                ? local
-                : local.thenCombine(
-                        remoteGuards.get(),
-                        (own, others) -> others.isEmpty()
-                                ? own
-                                : Stream.concat(own.stream(), others.stream()).toList());
-    }
-
-    /** Obtains the timestamps that the commit needs from the Placement Driver, and returns the start timestamp. */
-    private CompletableFuture<Long> timestampsForCommit() {
-        long known = startTs();
-        LateStatement statement = late;
-        if (statement != null) {
-            return statement.fitsCommit(buffer)
-                    ? CompletableFuture.completedFuture(known)
-                    : readTs().thenApply(ts -> known);
-        }
-        CompletableFuture<Long> start = known != 0 ? CompletableFuture.completedFuture(known) : readTs();
-        if (!hasReadNewerVersions()) {
-            return start;
-        }
-        // A leader may have chosen the commit timestamp of a version that was read just above the last timestamp of
-        // the Placement Driver. This new timestamp is at least as high, and the commit timestamp will be above it.
-        return start.thenCompose(ts -> regions.placement().timestamp().thenApply(fresh -> {
-            noteReadTs(fresh);
-            return ts;
-        }));
+        ended = true;
+        return true;
     }
 
     private CompletableFuture<Void> commitFrom(long ts, List<Long> guards, long lockWaitMs) {
         TransactionCommitter committer;
         try {
             committer = new TransactionCommitter(
-                    regions, client.resolver(), client.commits(), commitInput(ts, guards), lockWaitMs, givesUp);
+                    client.regionClient(),
+                    client.resolver(),
+                    client.commits(),
+                    commitInput(ts, guards),
+                    lockWaitMs,
+                    givesUp);
         } catch (ClientException unreadable) {
             buffer.giveBack();
             throw unreadable;
@@ -868,13 +660,14 @@ public final class Transaction {
     }
 
     private synchronized CommitInput commitInput(long ts, List<Long> guards) {
+        LateStatement late = timestamps.late();
         return new CommitInput(
                 buffer,
                 readsToValidate(),
                 plans(),
                 ts,
-                startTs == 0 ? regions.nowNs() : startedNs,
-                highestReadTs,
+                timestamps.startedNs(),
+                timestamps.highestReadTs(),
                 freesSpace,
                 late == null ? null : late.request(null),
                 locks.owner(),
@@ -885,15 +678,12 @@ public final class Transaction {
     public void rollback() {
         newest.end();
         locks.cancelWait();
-        synchronized (this) {
-            if (ended) {
-                return;
-            }
-            ended = true;
+        if (!end()) {
+            return;
         }
         // A statement on another thread may have started a read since the first call.
         newest.end();
-        unregister();
+        timestamps.unregister();
         if (guard != null) {
             guard.close(false);
         }

@@ -78,7 +78,7 @@ public final class TransactionClient {
      */
     public Transaction readAt(long timestamp) {
         Transaction transaction = new Transaction(this, IsolationLevel.SNAPSHOT);
-        transaction.readAt(timestamp);
+        transaction.timestamps().readAt(timestamp);
         return transaction;
     }
 

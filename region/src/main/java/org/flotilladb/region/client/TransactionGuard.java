@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.flotilladb.proto.ConfirmGuardsRequest;
 import org.flotilladb.proto.LockGrant;
 import org.flotilladb.proto.PlacementRequest;
@@ -35,6 +36,9 @@ final class TransactionGuard implements LockGuards.GuardLocks {
 
     /** Null before the first lock of FOR UPDATE. */
     private volatile LockGuards.Guard own;
+
+    /** Null unless other nodes run sessions of the same application. The caller's thread only. */
+    private Supplier<CompletableFuture<List<Long>>> remote;
 
     TransactionGuard(LockGuards process, RegionClient client, TransactionLocks locks) {
         this.process = process;
@@ -92,16 +96,24 @@ final class TransactionGuard implements LockGuards.GuardLocks {
         });
     }
 
-    /** See {@link LockGuards#forCommit}. */
-    CompletableFuture<List<Long>> forCommit(Object thread) {
-        return process.forCommit(begunAt, own, thread);
+    /** Lets the commit also depend on the guards of an application in another process. */
+    void relyOn(Supplier<CompletableFuture<List<Long>>> guards) {
+        remote = guards;
     }
 
-    /** Called when the application ends the transaction. */
-    void end() {
+    /** Called when the application commits the transaction. Returns the guards that the commit names: see {@link LockGuards#forCommit}. */
+    CompletableFuture<List<Long>> endForCommit(Object thread) {
+        CompletableFuture<List<Long>> local = process.forCommit(begunAt, own, thread);
         if (own != null) {
             own.end();
         }
+        return remote == null
+                ? local
+                : local.thenCombine(
+                        remote.get(),
+                        (ours, others) -> others.isEmpty()
+                                ? ours
+                                : Stream.concat(ours.stream(), others.stream()).toList());
     }
 
     /** Called after the outcome. A commit has named its own guard, so only a rollback must ask whether the locks had lasted. */
