@@ -303,7 +303,7 @@ public final class SequenceBlocks {
 
     private boolean isBeingCreated(SessionLocal session, int id) {
         SchemaChange by = creating.get(id);
-        return by != null && by == mirror.state(session).definition();
+        return by != null && by == mirror.state(session).schemaChange();
     }
 
     private SequenceBlock next(
@@ -649,7 +649,7 @@ public final class SequenceBlocks {
             positions.put(id, position);
             transaction.put(records.key(id), SequenceBlock.stored(position, false, generation));
         }
-        creating.put(id, state.definition());
+        creating.put(id, state.schemaChange());
         state.wrote(session);
     }
 
@@ -662,7 +662,7 @@ public final class SequenceBlocks {
         boolean unknown = block == null
                 ? !Long.valueOf(position).equals(positions.get(id))
                 : !block.holds(position) && position != block.end && !exhausted(block.sequence);
-        SchemaChange definition = mirror.state(session).definition();
+        SchemaChange definition = mirror.state(session).schemaChange();
         // H2 takes values for the rows of a new table, and does not report each of them.
         boolean filled = definition != null && creating.get(id) == definition;
         if (H2CallContext.restartsSequences() || (unknown && (filled || H2CallContext.altersSequence()))) {

@@ -85,7 +85,7 @@ public final class KeyLocks {
         RunningCommand running = RunningCommand.of(session);
         return running != null
                 && (running.statement().isQuery()
-                        || (isOfUnknownParts && state.definition() == null && running.locksRows()));
+                        || (isOfUnknownParts && state.schemaChange() == null && running.locksRows()));
     }
 
     /** Whether the statement has FOR UPDATE. All its locks may then protect the work of other connections. */

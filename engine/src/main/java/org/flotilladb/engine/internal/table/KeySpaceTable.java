@@ -195,7 +195,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     long readsUpTo(SessionLocal session, StatementTransaction transaction) {
         RunningCommand running = RunningCommand.of(session);
         long mark = running == null ? -1 : running.readsUpTo(this, transaction);
-        return mark < 0 || state(session).definition() != null ? -1 : mark;
+        return mark < 0 || state(session).schemaChange() != null ? -1 : mark;
     }
 
     SessionState state(SessionLocal session) {

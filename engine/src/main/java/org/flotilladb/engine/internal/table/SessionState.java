@@ -80,7 +80,7 @@ public final class SessionState extends SessionTransaction {
     /** Lets the {@link ShortcutProbe} of a test end this attempt as a large result or a conflict would. */
     void probeRead(SessionLocal session) {
         RunningCommand running = RunningCommand.of(session);
-        if (running == null || sessionId() == 0 || definition() != null) {
+        if (running == null || sessionId() == 0 || schemaChange() != null) {
             return;
         }
         Restart restart = ShortcutProbe.atRow(session.getUser().getName());
@@ -117,7 +117,7 @@ public final class SessionState extends SessionTransaction {
 
     /** Runs the triggers and checks of a row. Their statements need entries in H2's undo log only until they have ended. */
     boolean asOneWrite(SessionLocal session, BooleanSupplier triggers) {
-        if (!inTransaction() || !marks().areMany() || definition() != null) {
+        if (!inTransaction() || !marks().areMany() || schemaChange() != null) {
             return triggers.getAsBoolean();
         }
         SavepointPositions.Checkpoint before = marks().checkpoint(session);

@@ -7,7 +7,6 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.base.RemoteReadReason;
 import org.flotilladb.engine.Shortcut;
 import org.flotilladb.engine.internal.catalog.DdlGate;
-import org.flotilladb.engine.internal.catalog.DdlStatement;
 import org.flotilladb.engine.internal.catalog.MirrorVersion;
 import org.flotilladb.engine.internal.catalog.NewestReadState;
 import org.flotilladb.engine.internal.catalog.SchemaChange;
@@ -34,9 +33,13 @@ import org.h2.mvstore.tx.Transaction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns the transaction on the key space of one session of H2. It begins when H2's transaction first uses a table, and ends with it. If H2
- * rolls back to a savepoint, {@link SavepointPositions} tells how many writes are left, and the next access undoes the others. Used by the
- * thread of the session, except {@link #abandon}.
+ * Owns the transaction on the key space of one session of H2. Used by the thread of the session, except {@link #abandon}.
+ *
+ * <ul>
+ * <li>It begins when H2's transaction first uses a table, and ends with it. {@link Phase} has the two exceptions.
+ * <li>If H2 rolls back to a savepoint, {@link SavepointPositions} tells how many writes are left. The next access undoes the others.
+ * <li>Each access to a table passes {@link SchemaCheck}, unless the transaction has locked the catalog ({@link DdlTransaction}).
+ * </ul>
  */
 public abstract class SessionTransaction {
     private enum Phase {
@@ -49,7 +52,17 @@ public abstract class SessionTransaction {
         /** The writes of one row are in progress, so the savepoints do not know them yet. */
         WRITING,
         /** H2 has committed within a DDL statement. The transaction continues with H2's next one, or ends with the statement. */
-        HELD
+        HELD;
+
+        boolean mayBecome(Phase next) {
+            return switch (next) {
+                case NONE -> true;
+                case PREPARED, PREPARED_FOR_DDL -> this == NONE;
+                case OPEN -> this != NONE;
+                case WRITING -> this == OPEN || this == WRITING;
+                case HELD -> this == OPEN;
+            };
+        }
     }
 
     /** When the statements of a transaction take a timestamp. */
@@ -66,30 +79,6 @@ public abstract class SessionTransaction {
         AT_ACCESS,
         /** With its first lock or its commit. */
         LATE
-    }
-
-    /** How the objects of the mirror fit the catalog after a commit. */
-    private enum MirrorFit {
-        FITS,
-        /** The change is valid, but the objects do not show it. */
-        OUTDATED,
-        /** A change of the catalog was undone, and the objects may still contain it. */
-        UNDONE
-    }
-
-    /** The DDL statement of a transaction, after it has locked the catalog. */
-    private static final class CatalogWrite {
-        final SchemaChange change;
-        /** The position in the write buffer after the first change of the catalog. -1: none. */
-        long firstMark = -1;
-        /** The position in the write buffer at the last commit of H2 within the statement. -1: none. */
-        long heldMark = -1;
-
-        MirrorFit fit = MirrorFit.FITS;
-
-        CatalogWrite(SchemaChange change) {
-            this.change = change;
-        }
     }
 
     private final MirrorVersion catalogVersion;
@@ -115,7 +104,9 @@ public abstract class SessionTransaction {
     /** A transaction of H2 that has outlived its transaction on the key space, and still reports its end. */
     private @Nullable Transaction stillWatched;
 
-    private @Nullable CatalogWrite catalog;
+    /** Null unless the transaction has locked the catalog. */
+    private @Nullable DdlTransaction catalog;
+
     private Reads reads = Reads.EACH_STATEMENT;
     /** Whether the transaction ends with its statement, because of autocommit. */
     private boolean single;
@@ -163,6 +154,14 @@ public abstract class SessionTransaction {
         return marks;
     }
 
+    private void enter(Phase next) {
+        assert phase.mayBecome(next) : phase + " cannot become " + next;
+        phase = next;
+        if (next == Phase.NONE) {
+            keys = null;
+        }
+    }
+
     public boolean inTransaction() {
         return phase == Phase.OPEN || phase == Phase.WRITING || phase == Phase.HELD;
     }
@@ -202,13 +201,13 @@ public abstract class SessionTransaction {
     }
 
     /** Returns the DDL statement of the current transaction, or null. */
-    public @Nullable SchemaChange definition() {
-        return catalog == null ? null : catalog.change;
+    public @Nullable SchemaChange schemaChange() {
+        return catalog == null ? null : catalog.change();
     }
 
     /** Returns the pass of a DDL statement that has changed nothing so far, and can let open transactions continue. */
     public DdlGate.@Nullable Pass mayStepAside() {
-        return pass.runsExclusively() && (catalog == null || catalog.firstMark < 0) ? pass.ofGate() : null;
+        return pass.runsExclusively() && (catalog == null || !catalog.hasChanges()) ? pass.ofGate() : null;
     }
 
     /** Returns how old the rows may be that queries of the session read. */
@@ -317,7 +316,7 @@ public abstract class SessionTransaction {
     private void beginKeys(TransactionMode mode) {
         StatementTransaction begun = catalogVersion.keySpace().begin(mode);
         use(begun);
-        phase = Phase.PREPARED;
+        enter(Phase.PREPARED);
         if (gate != null) {
             gate.begins(begun);
         }
@@ -377,7 +376,7 @@ public abstract class SessionTransaction {
         }
         dropPrepared();
         use(locked);
-        phase = Phase.PREPARED_FOR_DDL;
+        enter(Phase.PREPARED_FOR_DDL);
     }
 
     /** Returns whether the mirror is as new as the timestamp of the prepared transaction. */
@@ -487,7 +486,7 @@ public abstract class SessionTransaction {
 
     private void follow(SessionLocal session) {
         h2Transaction = session.getTransaction();
-        phase = Phase.OPEN;
+        enter(Phase.OPEN);
         if (h2Transaction != stillWatched) {
             watchEnd(session);
         }
@@ -511,12 +510,12 @@ public abstract class SessionTransaction {
     protected void writesBegin(SessionLocal session, StoredTable table) {
         transaction(session, table);
         reliesOnRows(session, table);
-        phase = Phase.WRITING;
+        enter(Phase.WRITING);
     }
 
     private void writesEnd() {
         if (phase == Phase.WRITING) {
-            phase = Phase.OPEN;
+            enter(Phase.OPEN);
         }
     }
 
@@ -563,7 +562,7 @@ public abstract class SessionTransaction {
         if (tx.mark() == 0) {
             return;
         }
-        long mark = marks.end(catalog == null ? 0 : Math.max(0, catalog.heldMark));
+        long mark = marks.end(catalog == null ? 0 : catalog.heldMark());
         if (mark >= tx.mark()) {
             return;
         }
@@ -574,9 +573,8 @@ public abstract class SessionTransaction {
         schema.writesUndone();
         tableNumbers.undone();
         rowCounts.undoTo(mark);
-        if (catalog != null && (catalog.heldMark >= 0 || mark < catalog.firstMark)) {
-            catalog.fit = MirrorFit.UNDONE;
-            catalog.firstMark = mark < catalog.firstMark ? -1 : catalog.firstMark;
+        if (catalog != null) {
+            catalog.rolledBackTo(mark);
         }
     }
 
@@ -587,7 +585,7 @@ public abstract class SessionTransaction {
         locked(session);
     }
 
-    private CatalogWrite locked(SessionLocal session) {
+    private DdlTransaction locked(SessionLocal session) {
         StatementTransaction tx = transaction(session);
         if (catalog != null) {
             return catalog;
@@ -601,14 +599,7 @@ public abstract class SessionTransaction {
         }
         long version = StoredNumber.of(tx.lock(CatalogKeys.catalogVersion(catalogVersion.databaseId())));
         wrote(session, null);
-        if (version != catalogVersion.number()) {
-            catalogVersion.retire();
-            throw new KeySpaceException(
-                    FailureKind.STALE_SCHEMA,
-                    "the catalog has version " + version + ", but this session uses version "
-                            + catalogVersion.number());
-        }
-        CatalogWrite begun = new CatalogWrite(new SchemaChange(catalogVersion));
+        DdlTransaction begun = new DdlTransaction(catalogVersion, tableNumbers, version);
         catalog = begun;
         // The statement must read everything that was committed before it got the lock.
         tx.beginStatement();
@@ -620,15 +611,7 @@ public abstract class SessionTransaction {
         if (pass.ddl() != null) {
             pass.ddl().changesCatalog();
         }
-        CatalogWrite write = locked(session);
-        if (write.firstMark < 0) {
-            // H2 has changed its objects already, so the mirror must not be kept if the announcement fails.
-            MirrorFit fit = write.fit;
-            write.fit = MirrorFit.UNDONE;
-            write.change.announceCommit();
-            write.fit = fit;
-            write.firstMark = keys().mark() + 1;
-        }
+        locked(session).changes(keys());
     }
 
     /** Keeps all other transactions from writing a table, before a DDL statement reads or removes its rows. */
@@ -636,30 +619,19 @@ public abstract class SessionTransaction {
         if (fences(table)) {
             return;
         }
-        SchemaChange change = locked(session).change;
-        DdlStatement ddl = pass.ddl();
-        if (tableNumbers.made().contains(table.physicalId())) {
-            change.ownsNewTable(table.physicalId());
-        } else if (ddl != null && ddl.waitsForWriters()) {
-            byte[] lockedKey = change.fenceUnlessLocked(table.physicalId(), session.getLockTimeout());
-            if (lockedKey != null) {
-                throw ddl.waitFor(lockedKey);
-            }
-        } else {
-            change.fence(table.physicalId(), session.getLockTimeout());
-        }
+        locked(session).fence(table.physicalId(), pass.ddl(), session.getLockTimeout());
         keys().beginStatement();
     }
 
     /** Returns whether the DDL statement of this session has fenced a table. */
     public boolean fences(StoredTable table) {
-        return table.physicalId() != 0 && catalog != null && catalog.change.fences(table.physicalId());
+        return table.physicalId() != 0 && catalog != null && catalog.change().fences(table.physicalId());
     }
 
     /** Retires the mirror when the current DDL statement has committed. */
     public void retireMirrorAtEnd() {
-        if (catalog != null && catalog.fit == MirrorFit.FITS) {
-            catalog.fit = MirrorFit.OUTDATED;
+        if (catalog != null) {
+            catalog.outdatesMirror();
         }
     }
 
@@ -678,8 +650,8 @@ public abstract class SessionTransaction {
                 && catalog != null
                 && session != session.getDatabase().getSystemSession()
                 && H2CallContext.inside()) {
-            phase = Phase.HELD;
-            catalog.heldMark = keys().mark();
+            enter(Phase.HELD);
+            catalog.hold(keys().mark());
             h2Transaction = null;
             marks.leaveH2Transaction();
             return;
@@ -702,12 +674,9 @@ public abstract class SessionTransaction {
 
     private void end(SessionLocal session, boolean wantsCommit) {
         StatementTransaction ending = keys();
-        CatalogWrite write = catalog;
-        // A DDL statement that H2 has committed in part and then undone must leave nothing.
-        boolean commit = wantsCommit && !(write != null && write.heldMark >= 0 && write.fit == MirrorFit.UNDONE);
-        boolean keepsMirror = write == null || (write.firstMark < 0 && write.fit != MirrorFit.UNDONE);
-        phase = Phase.NONE;
-        keys = null;
+        DdlTransaction ddl = catalog;
+        boolean commit = wantsCommit && (ddl == null || ddl.mayCommit());
+        enter(Phase.NONE);
         catalog = null;
         h2Transaction = null;
         statementIsDue = true;
@@ -717,10 +686,8 @@ public abstract class SessionTransaction {
         try {
             if (!commit) {
                 ending.rollback();
-            } else if (write != null && write.firstMark >= 0) {
-                commitCatalog(ending, write);
-                keepsMirror = write.fit == MirrorFit.FITS;
-                write = null;
+            } else if (ddl != null && ddl.hasChanges()) {
+                commitCatalog(ending, ddl);
             } else {
                 passGate(ending);
                 commits += ending.mark() > 0 ? 1 : 0;
@@ -738,16 +705,8 @@ public abstract class SessionTransaction {
         } finally {
             reportEnd(ending);
             rowCounts.end(committed);
-            if (write != null && !keepsMirror) {
-                // Transactions that are open on this mirror cannot leave it.
-                catalogVersion.spoil(write.change.fencedTables());
-                catalogVersion.spoil(tableNumbers.made());
-            }
-            if (write != null) {
-                write.change.withdraw();
-            }
-            if (!keepsMirror) {
-                catalogVersion.retire();
+            if (ddl != null) {
+                ddl.end(committed);
             }
             tableNumbers.transactionEnds(committed);
             ended(session);
@@ -765,16 +724,12 @@ public abstract class SessionTransaction {
         }
     }
 
-    private void commitCatalog(StatementTransaction ending, CatalogWrite write) {
+    private void commitCatalog(StatementTransaction ending, DdlTransaction ddl) {
         List<String> droppedUsers = catalogCommits(ending);
-        write.change.complete(ending);
+        ddl.change().complete(ending);
         commits++;
         ending.commit();
-        catalogVersion.changed(write.change.fencedTables(), tableNumbers.made());
-        if (pass.ddl() != null && pass.ddl().endsWithCommit() && write.fit == MirrorFit.FITS) {
-            publishMirror();
-        }
-        write.change.raiseEpoch();
+        ddl.committed(pass.ddl(), this::publishMirror);
         if (observer != null) {
             droppedUsers.forEach(observer::droppedUser);
         }
@@ -783,8 +738,7 @@ public abstract class SessionTransaction {
     /** Rolls back the transaction without H2, for example because the mirror is closed. Can be called by any thread. */
     public void abandon() {
         StatementTransaction open = keys;
-        phase = Phase.NONE;
-        keys = null;
+        enter(Phase.NONE);
         if (open != null) {
             open.rollback();
             reportEnd(open);
