@@ -1,18 +1,14 @@
 package org.flotilladb.engine.internal.table;
 
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.ShortcutProbe;
 import org.flotilladb.engine.internal.catalog.KeyRangeRemoval;
 import org.flotilladb.engine.internal.catalog.RowNumbers;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.StoredRow;
 import org.flotilladb.engine.internal.definition.UnloadedConstraint;
-import org.flotilladb.engine.internal.h2.CancellableMatch;
 import org.flotilladb.engine.internal.h2.CopiedDefinitions;
 import org.flotilladb.engine.internal.h2.CreateTableRights;
 import org.flotilladb.engine.internal.h2.H2CallContext;
@@ -21,13 +17,11 @@ import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.RunningCommand;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.h2.StatementEffects;
-import org.flotilladb.engine.internal.result.ChangedRows;
 import org.flotilladb.engine.internal.statistics.LiveStatistics;
 import org.flotilladb.engine.internal.statistics.PlannerStatistics;
 import org.flotilladb.engine.keyspace.KeyBytes;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.flotilladb.engine.keyspace.StatementTransaction;
-import org.h2.api.ErrorCode;
 import org.h2.api.Trigger;
 import org.h2.command.ddl.CreateTableData;
 import org.h2.constraint.Constraint;
@@ -36,7 +30,6 @@ import org.h2.engine.DbObject;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Index;
 import org.h2.index.IndexType;
-import org.h2.message.DbException;
 import org.h2.result.LocalResult;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
@@ -51,9 +44,12 @@ import org.h2.table.TableType;
 import org.h2.value.TypeInfo;
 
 /**
- * A table of H2 whose rows and index entries are keys of the key space. H2 calls it to read, write and lock rows. The
- * key of a row ends with its number: the primary key if that is one whole number, otherwise a number from a counter. A
- * mirror has one object for each table, which all sessions of the mirror use. Safe for many threads.
+ * A table of H2 whose rows and index entries are keys of the key space. The key of a row ends with its number: the primary key if that is
+ * one whole number, otherwise a number from a counter.
+ *
+ * <p>A mirror has one object for each table, which all its sessions use. So it keeps nothing of a transaction: that is in {@link
+ * SessionState}. It passes the calls of H2 on: reads to its indexes, the steps of a change to {@link TableChanges}, writes to {@link
+ * TableWriter}, and locks to {@link RowLocker} and {@link TableLocker}. Safe for many threads.
  */
 public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.Target, QueryStreams.StreamTarget {
     private final MirrorContext mirror;
@@ -66,10 +62,8 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     private final IndexFactory indexFactory;
     private final TableLocker locker;
     private final TableWriter writer;
-
-    /** The modification number of the catalog at which the stored expressions got their {@link CancellableMatch}. */
-    private volatile long matchesInstalledAt = -1;
-
+    private final RowLocker rowLocker = new RowLocker(this);
+    private final TableChanges changes;
     private final RowNumbers numbers;
     private final LiveStatistics statistics;
     private final PlannerStatistics plannerStatistics;
@@ -96,6 +90,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         this.indexFactory = new IndexFactory(this, h2);
         this.references = new ForeignKeyLocks(this);
         this.writer = new TableWriter(this, h2, data.tableEngineParams, statistics, references);
+        this.changes = new TableChanges(this, writer, rowLocker, references);
         this.locker = new TableLocker(this, mirror, h2, writer.job());
         this.rowSequences = mirror.rowSequences(this);
         this.lobs = new RowLobs(this, mirror.lobs());
@@ -216,43 +211,14 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
     @Override
     public void addRow(SessionLocal session, Row row) {
         state(session).checks().inserts(row);
-        afterEarlierRows(session, () -> writer.add(session, row));
+        changes.afterEarlierRows(session, () -> writer.add(session, row));
         state(session).countRows(statistics, 1, 1);
-    }
-
-    private void afterEarlierRows(SessionLocal session, Runnable step) {
-        checked(session, () -> {
-            step.run();
-            return true;
-        });
-    }
-
-    /**
-     * Runs a step for one row. Its constraints see the earlier rows of the statement. If it fails, the postponed checks of these rows run
-     * first, because H2 would report the error of the earlier row.
-     */
-    private boolean checked(SessionLocal session, BooleanSupplier step) {
-        try {
-            return RunningCommand.seeingAllWrites(session, step);
-        } catch (DbException e) {
-            // H2 reports each error within a check as an invalid constraint.
-            if (e.getSQLException().getCause() instanceof DbException cause
-                    && cause.getErrorCode() == ErrorCode.STATEMENT_WAS_CANCELED) {
-                throw cause;
-            }
-            state(session).checks().statementFails(session);
-            throw e;
-        }
     }
 
     @Override
     public boolean fireBeforeRow(SessionLocal session, Row oldRow, Row newRow) {
-        if (fired(session, () -> super.fireBeforeRow(session, oldRow, newRow))) {
-            return true;
-        }
-        // H2 then counts the row but does not collect it, as for an INSTEAD OF trigger.
-        ChangedRows changed = oldRow == null ? null : changedRows(session);
-        return changed != null && changed.takes(oldRow, newRow);
+        return changes.fire(session, () -> super.fireBeforeRow(session, oldRow, newRow))
+                || changes.takes(session, oldRow, newRow);
     }
 
     /** Makes H2 pass each row to {@link #fireBeforeRow}, also without constraints and triggers. */
@@ -261,20 +227,10 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
         return true;
     }
 
-    private boolean fired(SessionLocal session, BooleanSupplier triggers) {
-        return state(session).asOneWrite(session, () -> checked(session, triggers));
-    }
-
-    /** Null unless the running statement updates or deletes rows of this table. */
-    private ChangedRows changedRows(SessionLocal session) {
-        RunningCommand running = RunningCommand.of(session);
-        return running == null ? null : (ChangedRows) running.rowsOfChange(this);
-    }
-
     @Override
     public void fireAfterRow(SessionLocal session, Row oldRow, Row newRow, boolean rollback) {
         if (rollback || oldRow != null || !state(session).checks().postponesReferences(session, this, newRow)) {
-            fired(session, () -> {
+            changes.fire(session, () -> {
                 super.fireAfterRow(session, oldRow, newRow, rollback);
                 return true;
             });
@@ -301,126 +257,23 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void removeRow(SessionLocal session, Row row) {
-        remove(session, row);
-        // All rows must be gone before H2 checks the first one: a foreign key may refer to the same table.
-        ChangedRows changed = changedRows(session);
-        if (changed != null && changed.listedRowRemoved()) {
-            changed.forEach((oldRow, none) -> remove(session, oldRow));
-        }
-    }
-
-    private void remove(SessionLocal session, Row row) {
-        Row present = asWritten(session, row);
-        if (present != null) {
-            writer.remove(session, present);
-        }
+        changes.removeRow(session, row);
     }
 
     @Override
     public void updateRow(SessionLocal session, Row oldRow, Row newRow) {
-        checkNotWritten(session, oldRow);
+        rowLocker.checkNotWritten(session, oldRow);
         writer.update(session, oldRow, newRow);
     }
 
     @Override
     public void updateRows(SessionLocal session, LocalResult pairs, Runnable checkCanceled) {
-        ChangedRows changed = changedRows(session);
-        writer.updateAll(
-                session,
-                use -> {
-                    for (pairs.reset(); pairs.next(); ) {
-                        checkCanceled.run();
-                        Row oldRow = pairs.currentRowForTable();
-                        pairs.next();
-                        use.accept(oldRow, pairs.currentRowForTable());
-                    }
-                    if (changed != null) {
-                        changed.forEach(use);
-                    }
-                },
-                oldRow -> checkNotWritten(session, oldRow));
-        if (changed != null) {
-            changed.listWritten();
-        }
+        changes.updateRows(session, pairs, checkCanceled);
     }
 
-    /** @param timeoutMillis -1: the timeout of the session; -2: skip the row if it is locked */
     @Override
     public Row lockRow(SessionLocal session, Row row, int timeoutMillis) {
-        if (state(session).batchReads().collects()) {
-            return null;
-        }
-        state(session).checks().rowMatches(session, this);
-        try {
-            byte[] key = rowKey(row.getKey());
-            StatementTransaction transaction = transaction(session);
-            RunningCommand running = RunningCommand.of(session);
-            if (running != null) {
-                running.locksRow(this, row.getKey());
-            }
-            if (!state(session).locks().needsLock(session, row, transaction)
-                    && !state(session).locks().isForUpdate(session)) {
-                return asWritten(session, row);
-            }
-            boolean guards =
-                    KeyLocks.locksRows(session) && state(session).locks().hasLockingClause(session);
-            if (guards) {
-                // A DDL statement of this process must wait before it takes the table, or the holder could not write
-                // it.
-                lock(session, WRITE_LOCK);
-            }
-            if (KeyLocks.locksRows(session)) {
-                state(session).reliesOnRows(session, this);
-                if (state(session).locks().locksLater(transaction, key)) {
-                    return asWritten(session, row);
-                }
-            }
-            int waitMs = timeoutMillis == -1 ? state(session).locks().rowWaitMs() : timeoutMillis;
-            waitMs = waitMs == -2 ? 0 : waitMs;
-            byte[] value = guards ? transaction.lockForUpdate(key, waitMs) : transaction.lock(key, waitMs);
-            wrote(session);
-            if (value == null) {
-                state(session).locks().foundNewerRow();
-                return null;
-            }
-            Row newest = decode(session, row.getKey(), value);
-            if (newest.hasSameValues(row)) {
-                return row;
-            }
-            state(session).locks().foundNewerRow();
-            return newest;
-        } catch (KeySpaceException e) {
-            if (timeoutMillis == -2 && e.kind() == FailureKind.LOCK_TIMEOUT) {
-                return null;
-            }
-            throw SqlErrorConverter.convert(e);
-        }
-    }
-
-    /**
-     * A statement does not see its own writes, nor those of its triggers and cascades. Returns what these have made of a row that it has
-     * read: the same object if it is unchanged, null if it is deleted.
-     */
-    private Row asWritten(SessionLocal session, Row row) {
-        StatementTransaction transaction = transaction(session);
-        byte[] key = readsUpTo(session, transaction) < 0 ? null : rowKey(row.getKey());
-        if (key == null || !transaction.buffers(key)) {
-            return row;
-        }
-        byte[] value = transaction.get(key);
-        Row written = value == null ? null : decode(session, row.getKey(), value);
-        return written != null && written.hasSameValues(row) ? row : written;
-    }
-
-    /** H2 computes all new rows before it writes one. An update would undo what a trigger or function has written in between. */
-    private void checkNotWritten(SessionLocal session, Row oldRow) {
-        if (asWritten(session, oldRow) != oldRow) {
-            throw DbException.convert(new SQLException(
-                    "A trigger or function has changed a row of " + qualifiedName()
-                            + " that the statement updates too: change"
-                            + " such rows in an AFTER trigger, or in another statement.",
-                    "27000"));
-        }
+        return rowLocker.lock(session, row, timeoutMillis);
     }
 
     @Override
@@ -441,51 +294,13 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
             super.fire(session, type, beforeAction);
             return;
         }
-        if (matchesInstalledAt != h2.getModificationMetaId() && physicalId != 0) {
-            long catalogId = h2.getModificationMetaId();
-            CancellableMatch.installIn(this);
-            matchesInstalledAt = catalogId;
+        changes.installMatches();
+        if (beforeAction) {
+            changes.begins(session, type, () -> super.fire(session, type, true));
+        } else {
+            changes.ends(session, type);
+            super.fire(session, type, false);
         }
-        InsertChecks checks = state(session).checks();
-        // The type of a MERGE has a bit for each of its actions.
-        boolean inserts = (type & Trigger.INSERT) != 0;
-        if (inserts && !beforeAction) {
-            checks.ends(session, this);
-        }
-        if (type == Trigger.INSERT && !beforeAction) {
-            CopiedDefinitions.filled(this);
-        }
-        RunningCommand running = physicalId != 0 ? RunningCommand.of(session) : null;
-        if (running != null && !beforeAction) {
-            finishChangedRows(session);
-            running.changeEnds(this);
-            state(session).changeEnds();
-        } else if (running != null) {
-            // The statement takes its timestamp before its triggers run, and sees what they write.
-            transaction(session);
-        }
-        super.fire(session, type, beforeAction);
-        if (running != null && beforeAction) {
-            ChangedRows changed = type == Trigger.INSERT
-                    ? null
-                    : new ChangedRows(session, this, mirror.keySpace().temporarySpace());
-            running.changeBegins(this, transaction(session), changed);
-        }
-        if (inserts && beforeAction) {
-            checks.begins(session, this);
-        }
-    }
-
-    /** Runs the triggers and checks that follow the rows in the file, after H2 has run those of its own list. */
-    private void finishChangedRows(SessionLocal session) {
-        ChangedRows changed = changedRows(session);
-        if (changed == null || changed.isEmpty()) {
-            return;
-        }
-        if (StatementEffects.hasTrigger(this, Trigger.UPDATE | Trigger.DELETE) || references.any() || isReferenced()) {
-            changed.forEach((oldRow, newRow) -> fireAfterRow(session, oldRow, newRow, false));
-        }
-        changed.close();
     }
 
     /** Returns the LOBs of the rows. */
@@ -497,7 +312,7 @@ public class KeySpaceTable extends TableBase implements TableRows, InsertChecks.
 
     @Override
     public void convertInsertRow(SessionLocal session, Row newRow, Boolean overridingSystem) {
-        afterEarlierRows(session, () -> {
+        changes.afterEarlierRows(session, () -> {
             try (RowSequences.Turns turns =
                     rowSequences.turns(session, newRow, Boolean.FALSE.equals(overridingSystem))) {
                 super.convertInsertRow(session, newRow, overridingSystem);
