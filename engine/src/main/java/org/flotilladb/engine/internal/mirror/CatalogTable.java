@@ -166,9 +166,9 @@ public final class CatalogTable extends KeySpaceTable {
         change(session, row);
         super.addRow(session, row);
         if (isSequence(row)) {
-            mirror.sequences().created(session, id(row), sql(row));
+            mirror.sequences().ddl().created(session, id(row), sql(row));
         } else if (mirror.complete() && USER_CODE.contains(type(row))) {
-            mirror.sequences().userCodeCreated();
+            mirror.sequences().ddl().userCodeCreated();
         }
     }
 
@@ -177,7 +177,7 @@ public final class CatalogTable extends KeySpaceTable {
         change(session, row);
         super.removeRow(session, row);
         if (isSequence(row)) {
-            mirror.sequences().dropped(session, id(row));
+            mirror.sequences().ddl().dropped(session, id(row));
         }
     }
 
@@ -220,7 +220,7 @@ public final class CatalogTable extends KeySpaceTable {
             analyzed(session, id(newRow));
         }
         if (isSequence(newRow)) {
-            mirror.sequences().altered(session, id(newRow), sql(newRow));
+            mirror.sequences().ddl().altered(session, id(newRow), sql(newRow));
         }
     }
 
