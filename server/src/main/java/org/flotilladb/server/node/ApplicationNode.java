@@ -76,7 +76,7 @@ final class ApplicationNode implements EmbeddedNode {
                 config.number(UrlSetting.MAX_DISK_BYTES),
                 config.number(UrlSetting.NETWORK_THREADS));
         node = ServerNode.start(options, limits, this::fail, errorMessage -> LOG.info("{}", inSettings(errorMessage)));
-        clients = new InProcessClients(node, node.options().advertise());
+        clients = new InProcessClients(node, node.requests());
         failure.whenComplete((never, cause) -> stopFailed());
     }
 

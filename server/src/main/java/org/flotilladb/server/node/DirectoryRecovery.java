@@ -78,6 +78,6 @@ public final class DirectoryRecovery implements AutoCloseable {
 
     @Override
     public void close() {
-        ServerNode.closeAll(opened);
+        NodeParts.closeAll(opened);
     }
 }

@@ -332,6 +332,6 @@ final class EmbeddedDatabase {
         stores.values().forEach(Store::closeAndWait);
         background.close();
         syncs.close();
-        ServerNode.closeAll(opened);
+        NodeParts.closeAll(opened);
     }
 }

@@ -7,6 +7,7 @@ import org.flotilladb.driver.keyspace.ClusterInstances;
 import org.flotilladb.driver.keyspace.ClusterKeySpaces;
 import org.flotilladb.driver.keyspace.RegionKeySpace;
 import org.flotilladb.engine.keyspace.KeySpace;
+import org.flotilladb.proto.MessageHandler;
 import org.flotilladb.region.client.TransactionClient;
 import org.flotilladb.region.client.common.ClientEnvironment;
 import org.flotilladb.region.client.common.ClientSettings;
@@ -27,12 +28,11 @@ final class InProcessClients implements AutoCloseable {
     private final LocalTransport transport;
     private final ClientEnvironment environment;
 
-    /** @param address of the node */
-    InProcessClients(ServerNode node, String address) {
+    InProcessClients(ServerNode node, MessageHandler requests) {
         this.node = node;
-        this.address = address;
+        this.address = node.options().advertise();
         transport = new LocalTransport(new RelayingTransport(node.clientTransport(), new SystemClock()));
-        transport.register(address, node.requests());
+        transport.register(address, requests);
         environment = new ClientEnvironment(
                 new SystemClock(), new ClientScheduler(scheduler), SeededRandom.fromSystem(), transport, node.local());
     }

@@ -11,18 +11,15 @@ final class NodeKeySpace implements Supplier<KeySpace>, AutoCloseable {
     /** Shorter than the time that a client waits for its handshake. */
     static final long LOGIN_TIMEOUT_MS = 2000;
 
-    private final ServerNode node;
-    private final String address;
+    private final Supplier<InProcessClients> newClients;
     private final List<String> peers;
     private final long timeoutMs;
     private boolean closed;
     private InProcessClients clients;
     private KeySpace keySpace;
 
-    /** @param address of the node */
-    NodeKeySpace(ServerNode node, String address, List<String> peers, long timeoutMs) {
-        this.node = node;
-        this.address = address;
+    NodeKeySpace(Supplier<InProcessClients> newClients, List<String> peers, long timeoutMs) {
+        this.newClients = newClients;
         this.peers = peers;
         this.timeoutMs = timeoutMs;
     }
@@ -33,7 +30,7 @@ final class NodeKeySpace implements Supplier<KeySpace>, AutoCloseable {
             if (closed) {
                 throw new KeySpaceException(FailureKind.CLOSED, "The node has stopped.");
             }
-            clients = new InProcessClients(node, address);
+            clients = newClients.get();
             keySpace = clients.keySpace(clients.connect(peers, timeoutMs), () -> null);
         }
         return keySpace;

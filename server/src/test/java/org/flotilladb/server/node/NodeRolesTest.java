@@ -38,7 +38,7 @@ class NodeRolesTest {
 
     @AfterEach
     void close() {
-        ServerNode.closeAll(opened);
+        NodeParts.closeAll(opened);
     }
 
     @Test

@@ -54,7 +54,7 @@ class ServerMainTest {
             throw new IllegalStateException("stuck as well");
         });
         parts.add(() -> closed.add("last"));
-        IllegalStateException failure = assertThrows(IllegalStateException.class, () -> ServerNode.closeAll(parts));
+        IllegalStateException failure = assertThrows(IllegalStateException.class, () -> NodeParts.closeAll(parts));
         assertEquals(List.of("last", "first"), closed);
         assertTrue(failure.getMessage().contains("stuck as well"), failure.getMessage());
         assertEquals(1, failure.getSuppressed().length);

@@ -340,7 +340,7 @@ class ServerNodeTest {
                 .setProtocolVersion(HandshakePolicy.PROTOCOL_VERSION)
                 .setNodeId(nodeId)
                 .setHighestVersion(ClusterVersion.HIGHEST)
-                .setPeersHash(ServerNode.hash(peers));
+                .setPeersHash(NodeMembership.hash(peers));
     }
 
     /** The Store registers some time after the start. Until then the node accepts an empty directory. */
