@@ -1,6 +1,7 @@
 package org.flotilladb.driver.cluster;
 
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -13,6 +14,7 @@ import org.flotilladb.region.client.common.ClientException;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.runtime.system.ThreadScheduler;
 import org.h2.message.DbException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Blocks a thread until a response of the transaction client arrives, and converts errors of the client into those of
@@ -22,7 +24,7 @@ public final class BlockingCalls {
     private static final long CHECK_INTERVAL_MS = 500;
     private static final long LOST_AFTER_MS = 3000;
     /** The last Error that has ended a task of a client. */
-    private static volatile Error lastError;
+    private static volatile @Nullable Error lastError;
 
     private BlockingCalls() {}
 
@@ -58,7 +60,7 @@ public final class BlockingCalls {
             if (e.getCause() instanceof DbException cancelled) {
                 throw cancelled;
             }
-            KeySpaceException converted = convert(e.getCause());
+            KeySpaceException converted = convert(Objects.requireNonNull(e.getCause()));
             throw outcome && converted.getCause() instanceof Error ? unknownOutcome(converted) : converted;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -95,7 +97,7 @@ public final class BlockingCalls {
      *
      * @param onInterrupt null if an interrupt ends the wait. Otherwise the wait goes on, and leaves the flag set
      */
-    static <T> T awaitResponse(CompletableFuture<T> response, Runnable onInterrupt)
+    static <T> T awaitResponse(CompletableFuture<T> response, @Nullable Runnable onInterrupt)
             throws ExecutionException, InterruptedException {
         Error before = lastError;
         boolean interrupted = false;

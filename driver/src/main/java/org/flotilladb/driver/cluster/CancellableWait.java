@@ -6,6 +6,7 @@ import org.flotilladb.base.FailureKind;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.api.ErrorCode;
 import org.h2.message.DbException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cancels the waits of a thread in the key space, where H2 does not check whether its statement was cancelled. Each
@@ -15,13 +16,13 @@ import org.h2.message.DbException;
 public final class CancellableWait {
     private static final ThreadLocal<CancellableWait> CURRENT = new ThreadLocal<>();
 
-    private CompletableFuture<?> waiting;
+    private @Nullable CompletableFuture<?> waiting;
     private boolean outcome;
     private boolean cancelled;
-    private String broken;
+    private @Nullable String broken;
     private volatile boolean isInterrupted;
 
-    public static CancellableWait current() {
+    public static @Nullable CancellableWait current() {
         return CURRENT.get();
     }
 

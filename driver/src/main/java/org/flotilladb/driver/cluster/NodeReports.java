@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,6 +30,7 @@ import org.flotilladb.proto.netty.ClientSecurity;
 import org.flotilladb.proto.netty.NettyThreads;
 import org.flotilladb.proto.netty.NettyTransport;
 import org.h2.tools.SimpleResultSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the status of all nodes of a cluster. Each node responds from its own knowledge, so this works without a
@@ -46,7 +48,8 @@ public final class NodeReports {
      * @param failure the reason why the node did not respond; empty if it did
      * @param kind of the failure; null if the node has responded
      */
-    private record Report(NodeStatusResponse status, String failure, MessageTransport.Failure.Kind kind) {
+    private record Report(
+            @Nullable NodeStatusResponse status, String failure, MessageTransport.Failure.@Nullable Kind kind) {
         /** A node without a majority cannot check a password, and does not show its status. */
         boolean runs() {
             return status != null || kind == MessageTransport.Failure.Kind.LOGIN_UNAVAILABLE;
@@ -83,7 +86,7 @@ public final class NodeReports {
         for (String address : Stream.concat(hosts.stream(), replies.keySet().stream())
                 .distinct()
                 .toList()) {
-            Reply reply = replies.get(address);
+            Reply reply = Objects.requireNonNull(replies.get(address));
             MessageTransport.Failure failure = reply.failure();
             all.reports.put(
                     address,
@@ -96,7 +99,7 @@ public final class NodeReports {
         for (String host : Set.copyOf(hosts)) {
             if (!others.isEmpty()
                     && !others.contains(host)
-                    && !all.reports.get(host).runs()) {
+                    && !Objects.requireNonNull(all.reports.get(host)).runs()) {
                 all.unused.put(host, all.reports.remove(host));
             }
         }
@@ -217,11 +220,11 @@ public final class NodeReports {
     /**
      * Returns the reason why the cluster cannot run statements, with a remedy, or null if a node reaches a majority.
      */
-    public String problem() {
+    public @Nullable String problem() {
         return problem(true);
     }
 
-    private String problem(boolean mayServe) {
+    private @Nullable String problem(boolean mayServe) {
         List<NodeStatusResponse> answers = answers();
         String missing = reports.entrySet().stream()
                 .filter(each -> !each.getValue().runs())
@@ -261,9 +264,9 @@ public final class NodeReports {
     }
 
     /** Returns the reason why one of these nodes serves no statements, or null if all of them serve. */
-    public String notServing(List<String> hosts) {
+    public @Nullable String notServing(List<String> hosts) {
         for (String host : hosts) {
-            Report report = reports.getOrDefault(host, unused.get(host));
+            Report report = Objects.requireNonNull(reports.getOrDefault(host, unused.get(host)));
             if (report.status == null) {
                 return "no answer from " + host + " (" + report.failure + ")";
             }
@@ -279,7 +282,10 @@ public final class NodeReports {
 
     /** Returns the ids of the Stores on these nodes. All of them must have responded. */
     public Set<Long> storeIds(List<String> hosts) {
-        return hosts.stream().map(host -> reports.get(host).status.getStoreId()).collect(Collectors.toSet());
+        return hosts.stream()
+                .map(reports::get)
+                .map(report -> Objects.requireNonNull(report.status).getStoreId())
+                .collect(Collectors.toSet());
     }
 
     static boolean isCutOff(NodeStatusResponse status) {

@@ -16,6 +16,7 @@ import org.flotilladb.region.store.mvcc.MvccKeys;
 import org.flotilladb.region.store.mvcc.MvccReader;
 import org.flotilladb.region.store.mvcc.MvccReader.PageLimits;
 import org.flotilladb.region.store.mvcc.WriteRecord;
+import org.jspecify.annotations.Nullable;
 
 /** Repeats each read from the blocks of a Store on its stored rows, and compares the results. */
 public final class BlockComparison implements BlockObserver {
@@ -74,7 +75,7 @@ public final class BlockComparison implements BlockObserver {
     }
 
     @Override
-    public void foundNewest(KvReader stored, byte[] key, Pair version) {
+    public void foundNewest(KvReader stored, byte[] key, @Nullable Pair version) {
         Pair expected = MvccCommands.newest(SimKvStore.undamaged(stored), key);
         boolean mayBeCollected = version != null
                 && (WriteRecord.isDelete(version.value()) || WriteRecord.isLock(version.value()))
@@ -84,7 +85,7 @@ public final class BlockComparison implements BlockObserver {
         }
     }
 
-    private static boolean isSame(Pair one, Pair other) {
+    private static boolean isSame(@Nullable Pair one, @Nullable Pair other) {
         return one == null || other == null
                 ? one == other
                 : Arrays.equals(one.key(), other.key()) && Arrays.equals(one.value(), other.value());
@@ -98,7 +99,7 @@ public final class BlockComparison implements BlockObserver {
         return rows.stream().map(BlockComparison::text).toList().toString();
     }
 
-    private static String text(Pair row) {
+    private static String text(@Nullable Pair row) {
         return row == null ? "none" : text(row.key()) + "=" + text(row.value());
     }
 

@@ -2,6 +2,7 @@ package org.flotilladb.region.simulated;
 
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.flotilladb.region.runtime.KvReader;
@@ -27,8 +28,12 @@ public final class DamagedRows {
 
     private DamagedRows copy() {
         DamagedRows copy = new DamagedRows(met);
-        keys.forEach((family, rows) -> copy.keys.get(family).addAll(rows));
+        keys.forEach((family, rows) -> copy.of(family).addAll(rows));
         return copy;
+    }
+
+    private TreeSet<byte[]> of(Family family) {
+        return Objects.requireNonNull(keys.get(family));
     }
 
     boolean isEmpty() {
@@ -36,7 +41,7 @@ public final class DamagedRows {
     }
 
     public void add(Family family, byte[] key) {
-        keys.get(family).add(key);
+        of(family).add(key);
     }
 
     public void clear() {
@@ -49,9 +54,9 @@ public final class DamagedRows {
      */
     void replaced(Family family, byte[] start, byte[] end) {
         if (end == null) {
-            keys.get(family).remove(start);
+            of(family).remove(start);
         } else {
-            keys.get(family).subSet(start, end).clear();
+            of(family).subSet(start, end).clear();
         }
     }
 
@@ -67,7 +72,7 @@ public final class DamagedRows {
     }
 
     private void check(Family family, byte[] key) {
-        if (keys.get(family).contains(key)) {
+        if (of(family).contains(key)) {
             met.accept(family, key);
             throw new StorageException(
                     StorageException.Kind.DAMAGED_ROWS, "a block of " + family + " has a wrong checksum");

@@ -2,6 +2,7 @@ package org.flotilladb.region.simulated;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -11,6 +12,7 @@ import org.flotilladb.region.runtime.KvReader;
 import org.flotilladb.region.runtime.KvStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated data disk, based on any in-memory store. It records the batches since the last sync, and a crash keeps a
@@ -25,13 +27,11 @@ public final class SimKvStore implements KvStore {
     private BiConsumer<Family, byte[]> damageListener = (family, key) -> {};
     private KvStore durable;
     private KvStore live;
-    /** Or null. */
-    private Runnable beforeSnapshot;
-    /** Or null. */
-    private Runnable afterSnapshot;
+    private @Nullable Runnable beforeSnapshot;
+    private @Nullable Runnable afterSnapshot;
 
     private int crashAtWrite = -1;
-    private SimNode crashing;
+    private @Nullable SimNode crashing;
     private int crashAtIngest = -1;
 
     /** @param memory creates an empty in-memory store */
@@ -197,13 +197,13 @@ public final class SimKvStore implements KvStore {
         }
         if (crashAtIngest == 0) {
             faults.add("crash during a snapshot ingestion");
-            throw crashing.die("snapshot");
+            throw Objects.requireNonNull(crashing).die("snapshot");
         }
         faults.add("snapshot ingested");
         write(rows);
         if (crashAtIngest == 1) {
             faults.add("crash during a snapshot ingestion");
-            throw crashing.die("snapshot");
+            throw Objects.requireNonNull(crashing).die("snapshot");
         }
         if (crashAtIngest > 1) {
             crashAtWrite = crashAtIngest - 2;
@@ -224,13 +224,13 @@ public final class SimKvStore implements KvStore {
     private void maybeCrash(String where) {
         if (crashAtWrite >= 0 && crashAtWrite-- == 0) {
             faults.add("crash during a data write");
-            throw crashing.die(where);
+            throw Objects.requireNonNull(crashing).die(where);
         }
     }
 
     @Override
     public void write(KvBatch batch) {
-        if (crashing != null && crashing.dead()) {
+        if (crashing != null && Objects.requireNonNull(crashing).dead()) {
             throw new SimCrash("data write");
         }
         Batch written = (Batch) batch;

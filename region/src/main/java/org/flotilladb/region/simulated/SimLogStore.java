@@ -2,12 +2,14 @@ package org.flotilladb.region.simulated;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.HardState;
 import org.flotilladb.region.runtime.LogStore;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.StorageException;
 import org.flotilladb.region.storage.memory.MemoryLogStore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated log disk: a list of batches, synced or not. A crash keeps the synced batches and a random prefix of the
@@ -51,10 +53,10 @@ public final class SimLogStore implements LogStore {
     private MemoryLogStore live = new MemoryLogStore();
     private final List<Batch> unsynced = new ArrayList<>();
     private Observer observer = NO_OBSERVER;
-    private DiskDefect defect;
+    private @Nullable DiskDefect defect;
     private long syncs;
     private int crashAtWrite = -1;
-    private SimNode crashing;
+    private @Nullable SimNode crashing;
     private int failAtWrite = -1;
 
     public SimLogStore(FaultCounts faults) {
@@ -135,7 +137,7 @@ public final class SimLogStore implements LogStore {
 
     @Override
     public void write(LogBatch batch, boolean sync) {
-        if (crashing != null && crashing.dead()) {
+        if (crashing != null && Objects.requireNonNull(crashing).dead()) {
             throw new SimCrash("log write");
         }
         if (failAtWrite >= 0 && failAtWrite-- == 0) {
@@ -149,7 +151,7 @@ public final class SimLogStore implements LogStore {
         unsynced.add(written);
         if (crash) {
             faults.add("crash during a log write");
-            throw crashing.die("log write");
+            throw Objects.requireNonNull(crashing).die("log write");
         }
         if (sync) {
             syncs++;

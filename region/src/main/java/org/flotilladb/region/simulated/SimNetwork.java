@@ -15,6 +15,7 @@ import org.flotilladb.proto.RegionResponse;
 import org.flotilladb.proto.SnapshotChunkResponse;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The network between simulated processes. Every message is encoded with protobuf. One-way messages can be delayed,
@@ -32,7 +33,7 @@ public final class SimNetwork {
     private final TreeMap<String, Endpoint> endpoints = new TreeMap<>();
     private final TreeSet<String> cuts = new TreeSet<>();
 
-    private PrintStream trace;
+    private @Nullable PrintStream trace;
     private Listener listener = (from, message) -> {};
     private UnaryOperator<Envelope> filter = UnaryOperator.identity();
     private Listener check = (from, message) -> {};

@@ -1,7 +1,9 @@
 package org.flotilladb.region.simulated;
 
+import java.util.Objects;
 import org.flotilladb.region.runtime.Clock;
 import org.flotilladb.region.runtime.Scheduler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The clock and the scheduler of one incarnation of a simulated process. The monotonic clock has its own origin and
@@ -139,14 +141,14 @@ public final class SimNode implements Clock, Scheduler {
         }
         Timer timer = new Timer(nanoTime() + Math.max(0, delayNs), task);
         timer.arm((long) (Math.max(0, delayNs) / rate));
-        return () -> timer.armed.cancel();
+        return () -> Objects.requireNonNull(timer.armed).cancel();
     }
 
     /** A timer on the monotonic clock, which may have been stopped in the meantime. */
     private final class Timer {
         private final long dueNs;
         private final Runnable task;
-        private Cancellable armed;
+        private @Nullable Cancellable armed;
 
         Timer(long dueNs, Runnable task) {
             this.dueNs = dueNs;

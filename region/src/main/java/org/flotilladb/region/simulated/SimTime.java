@@ -3,6 +3,7 @@ package org.flotilladb.region.simulated;
 import java.util.PriorityQueue;
 import org.flotilladb.region.runtime.RandomSource;
 import org.flotilladb.region.runtime.Scheduler.Cancellable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The task queue of a simulated cluster. Tasks are ordered by virtual time, then by a random number from the seed, and
@@ -73,6 +74,8 @@ public final class SimTime {
         final long atNs;
         final int tieBreak;
         final long sequence;
+
+        @Nullable
         Runnable action;
 
         Task(long atNs, int tieBreak, long sequence, Runnable action) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -48,6 +49,7 @@ import org.flotilladb.proto.UnlockKeysRequest;
 import org.flotilladb.raft.Entry;
 import org.flotilladb.raft.Message;
 import org.flotilladb.raft.MessageType;
+import org.flotilladb.raft.RaftInvariantException;
 import org.flotilladb.region.group.ApplyBatch;
 import org.flotilladb.region.group.GroupSettings;
 import org.flotilladb.region.group.LeaseClock;
@@ -175,6 +177,16 @@ class RegionPeerTest {
                         peer.region().getEpoch().toBuilder().setConfVersion(0).build());
         assertTrue(requestSplit().get(0).getError().hasBusy());
         split();
+    }
+
+    /** The Store refuses such a timestamp before it reaches a peer. Here the commit timestamp overflows. */
+    @Test
+    void violatedInvariantStopsBeforeTheProposal() {
+        serve();
+        long lastIndex = peer.group().node().lastIndex();
+        RaftInvariantException stop = assertThrows(RaftInvariantException.class, () -> write(Long.MAX_VALUE));
+        assertTrue(stop.getMessage().contains("a transaction commits before its start"), stop::getMessage);
+        assertEquals(lastIndex, peer.group().node().lastIndex());
     }
 
     @Test

@@ -67,6 +67,18 @@ class StructureTest {
     }
 
     @Test
+    void regionHasNoChecksThatProductionSkips() throws IOException {
+        for (Path file : sources("main")) {
+            if (file.startsWith(root().resolve("region"))) {
+                assertTrue(
+                        Files.readAllLines(file).stream()
+                                .noneMatch(line -> line.strip().startsWith("assert ")),
+                        file.getFileName() + " has an assert statement: use StoreInvariants");
+            }
+        }
+    }
+
+    @Test
     void testMethodsAreInCamelCase() throws IOException {
         List<String> others = new ArrayList<>();
         for (Path file : sources("test")) {
