@@ -116,7 +116,7 @@ public abstract class KeySpaceContract {
         StatementTransaction serializable = begin(SERIALIZABLE);
         assertEquals(rows(snapshot), rows(serializable));
         write(NEW, "3");
-        // Until somebody has seen the row, a key space may order the commits below before its write.
+        // Until a reader has seen the row, a key space may order the commits below before its write.
         assertEquals("ta=1 tb=2 tc=3", committedRows());
         snapshot.put(bytes("u1"), bytes("1"));
         serializable.put(bytes("u2"), bytes("1"));
