@@ -1,12 +1,9 @@
 package org.flotilladb.engine.internal.job;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.keyspace.KeyBytes;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
 /**
@@ -105,14 +102,6 @@ public record JobSchedule(
 
     /** In the order of their names. */
     public static List<JobSchedule> all(KeyTransaction reader, long database) {
-        byte[] prefix = CatalogKeys.schedule(database, "");
-        List<JobSchedule> all = new ArrayList<>();
-        for (KeyCursor cursor = reader.scan(prefix, KeyBytes.after(prefix), false, 0); cursor.next(); ) {
-            JobSchedule schedule = of(cursor.value());
-            if (schedule != null) {
-                all.add(schedule);
-            }
-        }
-        return all;
+        return JobStore.records(reader, CatalogKeys.schedule(database, ""), JobSchedule::of);
     }
 }

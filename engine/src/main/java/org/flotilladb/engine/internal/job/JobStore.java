@@ -2,6 +2,7 @@ package org.flotilladb.engine.internal.job;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.catalog.AutonomousTransactions;
@@ -61,16 +62,7 @@ final class JobStore {
 
     /** Returns all jobs, the oldest first. */
     List<JobRecord> all(KeyTransaction transaction) {
-        byte[] prefix = CatalogKeys.jobs(databaseId);
-        List<JobRecord> records = new ArrayList<>();
-        KeyCursor cursor = transaction.scan(prefix, KeyBytes.after(prefix), false, 0);
-        while (cursor.next()) {
-            JobRecord record = JobRecord.of(cursor.value());
-            if (record != null) {
-                records.add(record);
-            }
-        }
-        return records;
+        return records(transaction, CatalogKeys.jobs(databaseId), JobRecord::of);
     }
 
     long nextId(KeyTransaction transaction) {
@@ -84,5 +76,14 @@ final class JobStore {
     void purge(KeyTransaction transaction, long id) {
         delete(transaction, id);
         transaction.delete(leaseKey(id));
+    }
+
+    /** The records below a prefix, without those that the parser does not know. */
+    static <T> List<T> records(KeyTransaction reader, byte[] prefix, Function<byte[], T> parser) {
+        List<T> records = new ArrayList<>();
+        for (KeyCursor cursor = reader.scan(prefix, KeyBytes.after(prefix), false, 0); cursor.next(); ) {
+            Optional.ofNullable(parser.apply(cursor.value())).ifPresent(records::add);
+        }
+        return records;
     }
 }

@@ -1,14 +1,11 @@
 package org.flotilladb.engine.internal.job;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.flotilladb.engine.ChangeOffset;
 import org.flotilladb.engine.internal.catalog.Moments;
 import org.flotilladb.engine.internal.codec.CatalogKeys;
 import org.flotilladb.engine.internal.codec.RowReader;
 import org.flotilladb.engine.internal.codec.RowWriter;
-import org.flotilladb.engine.keyspace.KeyBytes;
-import org.flotilladb.engine.keyspace.KeyCursor;
 import org.flotilladb.engine.keyspace.KeyHistory;
 import org.flotilladb.engine.keyspace.KeyTransaction;
 
@@ -128,14 +125,6 @@ public record Subscription(
 
     /** In the order of their names. */
     public static List<Subscription> all(KeyTransaction reader, long database) {
-        byte[] prefix = CatalogKeys.subscriptions(database);
-        List<Subscription> all = new ArrayList<>();
-        for (KeyCursor cursor = reader.scan(prefix, KeyBytes.after(prefix), false, 0); cursor.next(); ) {
-            Subscription subscription = of(cursor.value());
-            if (subscription != null) {
-                all.add(subscription);
-            }
-        }
-        return all;
+        return JobStore.records(reader, CatalogKeys.subscriptions(database), Subscription::of);
     }
 }

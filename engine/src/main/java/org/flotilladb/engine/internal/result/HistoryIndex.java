@@ -12,8 +12,6 @@ import org.h2.expression.condition.Comparison;
 import org.h2.index.Cursor;
 import org.h2.index.IndexCondition;
 import org.h2.index.VirtualConstructedTableIndex;
-import org.h2.message.DbException;
-import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.table.IndexColumn;
 import org.h2.value.DataType;
@@ -51,7 +49,7 @@ final class HistoryIndex extends VirtualConstructedTableIndex {
 
     @Override
     public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
-        return new RowCursor(search(session));
+        return new ValuesCursor(search(session));
     }
 
     /** The key has the columns with an equality, and then one with a range. */
@@ -118,36 +116,5 @@ final class HistoryIndex extends VirtualConstructedTableIndex {
     @Override
     public String getPlanSQL() {
         return "function";
-    }
-
-    private static final class RowCursor implements Cursor {
-        private final Iterator<Value[]> rest;
-        private @Nullable Row row;
-
-        RowCursor(Iterator<Value[]> rest) {
-            this.rest = rest;
-        }
-
-        @Override
-        public boolean next() {
-            // The size of the row tells LargeResults when a result outgrows the heap.
-            row = rest.hasNext() ? Row.get(rest.next(), SearchRow.MEMORY_CALCULATE) : null;
-            return row != null;
-        }
-
-        @Override
-        public @Nullable Row get() {
-            return row;
-        }
-
-        @Override
-        public @Nullable SearchRow getSearchRow() {
-            return row;
-        }
-
-        @Override
-        public boolean previous() {
-            throw DbException.getInternalError("H2 reads a function forwards");
-        }
     }
 }

@@ -60,11 +60,6 @@ public final class SequenceBlocks {
         return ddl;
     }
 
-    /** Returns the sequences of the mirror. */
-    public SequenceRecords records() {
-        return records;
-    }
-
     StatementValues statementValues() {
         return statementValues;
     }

@@ -12,10 +12,8 @@ import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.codec.KeyCodec;
 import org.flotilladb.engine.internal.codec.KeyCodec.NoBoundException;
 import org.flotilladb.engine.internal.codec.KeyCodec.Rounding;
-import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.mirror.IndexRebuild;
-import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
 import org.flotilladb.engine.internal.pushdown.Search;
 import org.flotilladb.engine.internal.pushdown.Search.RowUse;
@@ -27,12 +25,10 @@ import org.flotilladb.engine.keyspace.StatementTransaction;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
 import org.h2.index.Cursor;
-import org.h2.index.Index;
 import org.h2.index.IndexType;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
-import org.h2.result.SortOrder;
 import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
 import org.h2.value.Value;
@@ -42,12 +38,10 @@ import org.h2.value.Value;
  * unless the entry must be unique. The value is the row number. A search reads a row only if its entry lacks a column. Safe
  * for many threads.
  */
-public final class EntryIndex extends Index implements InsertChecks.Unique, PushdownIndex {
-    private static final double COST_FACTOR = 10;
+public final class EntryIndex extends TableIndex implements InsertChecks.Unique {
     /** Of several searches together, one with more entries continues alone. */
     private static final int MAX_MATCHES = 64;
 
-    private final KeySpaceTable regionTable;
     private final byte[] prefix;
     private final KeyCodec codec;
     private final EntryLayout keyLayout;
@@ -67,7 +61,7 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
             int uniqueColumnCount,
             IndexType indexType) {
         super(table, id, name, columns, uniqueColumnCount, indexType);
-        this.regionTable = table;
+
         this.codec = new KeyCodec(columns, table.getCompareMode(), table.mirror()::enumKeyOffset);
         this.texts = codec.ordersTexts() ? table.mirror().textIndexes() : null;
         this.generation = texts == null
@@ -110,14 +104,6 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
             texts.checkUsable();
         }
     }
-
-    @Override
-    public String getPlanSQL() {
-        return ReadExplanations.explain(regionTable, super.getPlanSQL());
-    }
-
-    @Override
-    public void close(SessionLocal session) {}
 
     /** Encodes the first columns of a row, and its number if requested. */
     private byte[] key(SessionLocal session, SearchRow row, int columnCount, boolean number) {
@@ -308,25 +294,6 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         return lower ? key.toBytes() : KeyBytes.after(key.toBytes());
     }
 
-    /**
-     * H2 passes the bounds in the order of the index, also for descending columns. For a reverse search, it passes the
-     * upper bound first.
-     */
-    @Override
-    public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
-        return find(session, reverse ? last : first, reverse ? first : last, Search.plain(reverse, 0));
-    }
-
-    @Override
-    public boolean pushesDown(SessionLocal session) {
-        return regionTable.rowIndex().pushesDown(session);
-    }
-
-    @Override
-    public boolean isLocal() {
-        return regionTable.rowIndex().isLocal();
-    }
-
     /** A table gains and loses its primary key without a change of its other indexes. */
     @Override
     public EntryLayout layout() {
@@ -496,25 +463,8 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
     }
 
     @Override
-    public double getCost(
-            SessionLocal session,
-            int[] masks,
-            TableFilter[] filters,
-            int filter,
-            SortOrder sortOrder,
-            AllColumnsForPlan allColumnsSet,
-            boolean isSelectCommand) {
+    void planned(TableFilter[] filters, int filter, AllColumnsForPlan columns) {
         checkUsable();
-        return COST_FACTOR
-                * getCostRangeIndex(
-                        masks,
-                        regionTable.getRowCountApproximation(session),
-                        filters,
-                        filter,
-                        sortOrder,
-                        false,
-                        allColumnsSet,
-                        isSelectCommand);
     }
 
     @Override
@@ -540,11 +490,6 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         }
     }
 
-    @Override
-    public boolean canGetFirstOrLast() {
-        return true;
-    }
-
     /** Ignores NULL, as MIN and MAX do. */
     @Override
     public Cursor findFirstOrLast(SessionLocal session, boolean first) {
@@ -559,24 +504,8 @@ public final class EntryIndex extends Index implements InsertChecks.Unique, Push
         }
     }
 
-    /** H2 asks this only to decide whether FOR UPDATE can read in the order of the index, and stop at its limit. */
     @Override
-    public boolean isRowIdIndex() {
+    boolean hasEntries() {
         return true;
-    }
-
-    @Override
-    public boolean needRebuild() {
-        return true;
-    }
-
-    @Override
-    public long getRowCount(SessionLocal session) {
-        return regionTable.getRowCount(session);
-    }
-
-    @Override
-    public long getRowCountApproximation(SessionLocal session) {
-        return regionTable.getRowCountApproximation(session);
     }
 }

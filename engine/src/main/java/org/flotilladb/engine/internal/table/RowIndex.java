@@ -5,11 +5,9 @@ import java.math.RoundingMode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import org.flotilladb.engine.internal.codec.EntryLayout;
 import org.flotilladb.engine.internal.h2.ReadExplanations;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.pushdown.PushdownCursor;
-import org.flotilladb.engine.internal.pushdown.PushdownIndex;
 import org.flotilladb.engine.internal.pushdown.ScanPushdown;
 import org.flotilladb.engine.internal.pushdown.Search;
 import org.flotilladb.engine.keyspace.KeyBytes;
@@ -25,7 +23,6 @@ import org.h2.index.IndexType;
 import org.h2.message.DbException;
 import org.h2.result.Row;
 import org.h2.result.SearchRow;
-import org.h2.result.SortOrder;
 import org.h2.table.Column;
 import org.h2.table.IndexColumn;
 import org.h2.table.TableFilter;
@@ -36,13 +33,11 @@ import org.h2.value.ValueNull;
  * The rows of a table, in the order of their numbers. H2 uses it for scans and for look-ups by row number. Safe for
  * many threads.
  */
-public final class RowIndex extends Index implements InsertChecks.Unique, PushdownIndex {
-    private static final double COST_FACTOR = 10;
+public final class RowIndex extends TableIndex implements InsertChecks.Unique {
 
     /** A range of up to so many row numbers is read with one page. */
     private static final int ONE_PAGE_ROWS = 256;
 
-    private final KeySpaceTable regionTable;
     private int mainColumn = SearchRow.ROWID_INDEX;
     private Index source = this;
 
@@ -54,7 +49,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
                 IndexColumn.wrap(table.getColumns()),
                 0,
                 IndexType.createScan(true));
-        this.regionTable = table;
     }
 
     /** Returns the column whose value is the row number, or {@link SearchRow#ROWID_INDEX}. */
@@ -83,9 +77,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
                 .toString();
         return ReadExplanations.explain(regionTable, plan);
     }
-
-    @Override
-    public void close(SessionLocal session) {}
 
     @Override
     public void add(SessionLocal session, Row row) {
@@ -195,27 +186,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         }
     }
 
-    /** For a reverse search, H2 passes the upper bound first. */
-    @Override
-    public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
-        return find(session, reverse ? last : first, reverse ? first : last, Search.plain(reverse, 0));
-    }
-
-    @Override
-    public boolean pushesDown(SessionLocal session) {
-        return regionTable.mirror().pushesDown(session);
-    }
-
-    @Override
-    public boolean isLocal() {
-        return regionTable.mirror().keySpace().isOfThisProcess();
-    }
-
-    @Override
-    public EntryLayout layout() {
-        return null;
-    }
-
     @Override
     public Cursor find(SessionLocal session, SearchRow start, SearchRow end, Search search) {
         try {
@@ -322,30 +292,13 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
         }
     }
 
+    /** H2 asks for the cost of this index in each plan, before it chooses an index. */
     @Override
-    public double getCost(
-            SessionLocal session,
-            int[] masks,
-            TableFilter[] filters,
-            int filter,
-            SortOrder sortOrder,
-            AllColumnsForPlan allColumnsSet,
-            boolean isSelectCommand) {
-        // H2 asks for the cost of this index in each plan, before it chooses an index.
+    void planned(TableFilter[] filters, int filter, AllColumnsForPlan columns) {
         if (filters != null && filters[filter].getTable() == table) {
-            PushdownCursor.install(filters[filter], allColumnsSet);
+            PushdownCursor.install(filters[filter], columns);
             regionTable.mirror().observer().plans(filters[filter]);
         }
-        return COST_FACTOR
-                * getCostRangeIndex(
-                        masks,
-                        regionTable.getRowCountApproximation(session),
-                        filters,
-                        filter,
-                        sortOrder,
-                        true,
-                        allColumnsSet,
-                        isSelectCommand);
     }
 
     @Override
@@ -359,19 +312,9 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
     }
 
     @Override
-    public boolean canGetFirstOrLast() {
-        return true;
-    }
-
-    @Override
     public Cursor findFirstOrLast(SessionLocal session, boolean first) {
         Cursor cursor = findRange(session, null, null, Search.plain(!first, 1));
         return new OneRow(cursor.next() ? cursor.get() : null).onRow();
-    }
-
-    @Override
-    public boolean needRebuild() {
-        return false;
     }
 
     @Override
@@ -391,16 +334,6 @@ public final class RowIndex extends Index implements InsertChecks.Unique, Pushdo
             }
         }
         return count;
-    }
-
-    @Override
-    public long getRowCountApproximation(SessionLocal session) {
-        return regionTable.getRowCountApproximation(session);
-    }
-
-    @Override
-    public boolean isRowIdIndex() {
-        return true;
     }
 
     /** A cursor over one row, or none if the row is null. */

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.flotilladb.engine.internal.h2.SqlErrorConverter;
 import org.flotilladb.engine.internal.job.BatchThread;
+import org.flotilladb.engine.internal.result.ValuesCursor;
 import org.flotilladb.engine.keyspace.KeySpaceException;
 import org.h2.command.query.AllColumnsForPlan;
 import org.h2.engine.SessionLocal;
@@ -17,7 +18,6 @@ import org.h2.index.Cursor;
 import org.h2.index.Index;
 import org.h2.index.VirtualTableIndex;
 import org.h2.message.DbException;
-import org.h2.result.Row;
 import org.h2.result.SearchRow;
 import org.h2.result.SortOrder;
 import org.h2.schema.Schema;
@@ -185,7 +185,7 @@ final class ClusterTable extends VirtualTable {
         @Override
         public Cursor find(SessionLocal session, SearchRow first, SearchRow last, boolean reverse) {
             try {
-                return new RowCursor(rows(session));
+                return new ValuesCursor(rows(session));
             } catch (KeySpaceException e) {
                 throw SqlErrorConverter.convert(e);
             }
@@ -219,40 +219,6 @@ final class ClusterTable extends VirtualTable {
         @Override
         public Cursor findFirstOrLast(SessionLocal session, boolean first) {
             throw DbException.getUnsupportedException("the least or greatest row of " + getName());
-        }
-    }
-
-    private static final class RowCursor implements Cursor {
-        private final Iterator<Value[]> rows;
-        private Row row;
-
-        RowCursor(Iterator<Value[]> rows) {
-            this.rows = rows;
-        }
-
-        @Override
-        public boolean next() {
-            try {
-                row = rows.hasNext() ? Row.get(rows.next(), 1) : null;
-            } catch (KeySpaceException e) {
-                throw SqlErrorConverter.convert(e);
-            }
-            return row != null;
-        }
-
-        @Override
-        public Row get() {
-            return row;
-        }
-
-        @Override
-        public SearchRow getSearchRow() {
-            return row;
-        }
-
-        @Override
-        public boolean previous() {
-            throw DbException.getInternalError(toString());
         }
     }
 }
